@@ -83,6 +83,13 @@ func (a *Agent) keepCancellation(order *wire.Terminate) {
 	a.logSpoolFailure(attempt, a.obstacles.useSpool(func() error { return a.spool.KeepCancellation(order) }))
 }
 
+// keepGrace notes that a job is preempted, although its script may yet exit by itself.
+func (a *Agent) keepGrace(j *job) {
+	a.keepCancellation(&wire.Terminate{
+		Job: uint64(j.attempt.Job), Attempt: j.attempt.Number, Cause: wire.KillCause_KILL_CAUSE_PREEMPTION, IsGrace: true,
+	})
+}
+
 // keepComponentEnd notes the end of a component, if its leader runs here.
 func (a *Agent) keepComponentEnd(end *wire.ComponentEnd) {
 	if j := a.registry.find(spool.ToAttempt(end.GetLeader())); j != nil {

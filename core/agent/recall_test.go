@@ -3,6 +3,7 @@ package agent
 import (
 	"testing"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -77,4 +78,29 @@ func TestLeadersNodeRecallsItsComponentsAndItsSuspension(t *testing.T) {
 	})
 	s.terminate(leader)
 	s.report()
+}
+
+func TestGraceTimeAndRequeueAreRecalled(t *testing.T) {
+	t.Parallel()
+	n, s := connected(t)
+	for id := range core.JobID(3) {
+		job := testJob(t, id+1)
+		s.launch(job, script("echo $$ >pid; exec sleep 300"))
+		pidIn(t, job.Spec.WorkDir+"/pid")
+	}
+	for _, signal := range []*wire.SignalJob{{Job: 3, Attempt: 1}, {Job: 1, Attempt: 1, BeginsGrace: true}} {
+		s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Signal{Signal: signal}})
+	}
+	order := &wire.Terminate{Job: 2, Attempt: 1, Cause: wire.KillCause_KILL_CAUSE_REQUEUE}
+	s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Terminate{Terminate: order}})
+	s.report()
+	within(t, "only those orders are kept", func() bool {
+		all := n.agent.recalled().GetRecalled()
+		hasGrace := len(all.GetCancellations()) == 1 && all.GetCancellations()[0].GetIsGrace()
+		return hasGrace && len(all.GetResults()) == 1 && all.GetResults()[0].GetCancellation() != nil
+	})
+	for _, job := range []uint64{1, 3} {
+		s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Terminate{Terminate: &wire.Terminate{Job: job, Attempt: 1}}})
+		s.report()
+	}
 }

@@ -75,6 +75,9 @@ func (c *session) handleMessage(ctx context.Context, message *wire.ControllerMes
 	case *wire.ControllerMessage_Signal:
 		if j := a.running(kind.Signal.GetJob(), kind.Signal.GetAttempt()); j != nil {
 			j.signal(kind.Signal)
+			if kind.Signal.GetBeginsGrace() {
+				go a.keepGrace(j)
+			}
 		}
 	case *wire.ControllerMessage_StepQuery:
 		go c.answer(ctx, kind.StepQuery)
@@ -131,9 +134,9 @@ func (a *Agent) terminate(order *wire.Terminate) {
 	if j != nil {
 		j.stopFor(core.JobReport{State: core.JobCancelled, Message: order.GetWhy()}, order.GetCause(), order.GetExit())
 	}
-	isPreempted := order.GetCause() == wire.KillCause_KILL_CAUSE_PREEMPTION
-	isForOthers := j != nil && (order.GetFailure() != nil || isPreempted)
-	if isForOthers || order.GetCancelledBy() != "" { // a cancellation also decides the result of a script that has just exited
+	cause := order.GetCause()
+	mayRunAgain := order.GetFailure() != nil || cause == wire.KillCause_KILL_CAUSE_PREEMPTION || cause == wire.KillCause_KILL_CAUSE_REQUEUE
+	if (j != nil && mayRunAgain) || order.GetCancelledBy() != "" { // a cancellation also decides the result of a script that has just exited
 		go a.keepCancellation(order)
 	}
 	if order.GetConfirm() {

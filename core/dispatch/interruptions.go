@@ -1,10 +1,12 @@
 package dispatch
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // The other nodes of a job can kill its tasks before the first has the order, or while it is unreachable. The script then sees
@@ -12,6 +14,23 @@ import (
 
 func isInterrupted(report core.JobReport) bool {
 	return report.Interrupted && (report.State == core.JobCompleted || report.State == core.JobFailed)
+}
+
+// withInterruption completes a Terminate message for a node without the job's script. If neither that script nor a user has
+// ended the job, the node keeps the order for a rebuild, since the script's node may never get its own.
+func withInterruption(job *core.Job, m *wire.ControllerMessage) *wire.ControllerMessage {
+	order := m.GetTerminate()
+	if job.Attempt != order.GetAttempt() { // it has started again
+		order.Failure = &wire.Failure{}
+		return m
+	}
+	switch cmp.Or(job.Result, job.State) {
+	case core.JobCompleting, core.JobPending, core.JobNodeFail, core.JobPreempted, core.JobRequeued:
+		if job.CancelledBy == "" {
+			order.Failure = &wire.Failure{Node: job.Failed().Node, Cause: job.Failed().Cause}
+		}
+	}
+	return m
 }
 
 // judgeInterruption replaces the result of a script whose step a controller may have killed. While no controller has stopped

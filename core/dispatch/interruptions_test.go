@@ -104,23 +104,71 @@ func TestRebuildTakesNoResultThatFollowsALostStep(t *testing.T) {
 }
 
 func TestSavedAttemptThatIsBeingStoppedEndsForThatReason(t *testing.T) {
-	for want, order := range map[string]*wire.Terminate{
-		"4 NODE_FAIL node=n2 cause=down waived=true": {Failure: &wire.Failure{Node: "n2", Cause: core.CauseDown}},
-		"4 NODE_FAIL node= cause=down waived=true":   {Cause: wire.KillCause_KILL_CAUSE_PREEMPTION},
-		"": {CancelledBy: "ann"}, // its report will say so
+	for order, want := range map[*wire.Terminate]string{
+		{Failure: &wire.Failure{Node: "n2", Cause: core.CauseDown}}: "4 NODE_FAIL node=n2 cause=down waived=true",
+		{Cause: wire.KillCause_KILL_CAUSE_PREEMPTION}:               "4 NODE_FAIL node= cause=down waived=true",
+		{Cause: wire.KillCause_KILL_CAUSE_REQUEUE}:                  "4 NODE_FAIL node= cause=down waived=true",
+		{CancelledBy: "ann"}:                                        "", // its report will say so
 	} {
 		inRoom(t, func(t *testing.T, lost *room) {
 			r := rebuildWithWideJob(lost)
 			defer r.stop()
 			order.Job, order.Attempt = uint64(startedFirst), 1
-			answer := &wire.Recalled{Cancellations: []*wire.Terminate{order}}
-			r.returnAfter(0, "first/spool", answer)()
-			if got := r.failures(); got != "" {
-				t.Errorf("after its second node: %s", got)
+			r.recall("n1", &wire.Recalled{Cancellations: []*wire.Terminate{order}}, 1, startedFirst)
+			if got := r.failures(); got != want {
+				t.Errorf("%v: got %q, want %q", order, got, want)
 			}
+		})
+	}
+}
+
+func TestExitWithinAGraceTimeIsNoResultAfterARebuild(t *testing.T) {
+	for job, want := range map[core.JobID]string{
+		startedFirst: "4 NODE_FAIL node= cause=down waived=true",
+		startedOnce:  "3 PREEMPTED node= cause= waived=false",
+		startedLater: "",
+	} {
+		inRoom(t, func(t *testing.T, lost *room) {
+			r := rebuildWithWideJob(lost)
+			defer r.stop()
+			answer := r.wideResult(job, core.JobReport{State: core.JobCompleted})
+			answer.Results[0].Cancellation = &wire.Terminate{Cause: wire.KillCause_KILL_CAUSE_PREEMPTION, IsGrace: true}
 			r.recall("n1", answer, 1, startedFirst)
 			if got := r.failures(); got != want {
 				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestOrderThatOnlyAnotherNodeHasGotStopsASavedAttempt(t *testing.T) {
+	for shape := range 8 {
+		isHeterogeneous, hasObeyed, hasSucceeded := shape&1 != 0, shape&2 != 0, shape&4 != 0
+		inRoom(t, func(t *testing.T, lost *room) {
+			r := rebuildWithShape(lost, isHeterogeneous, true)
+			defer r.stop()
+			order := &wire.Terminate{Job: uint64(savedLeader), Attempt: 1, Failure: &wire.Failure{Node: "n1"}}
+			if isHeterogeneous {
+				order.Job = uint64(savedWorker)
+			}
+			answer := &wire.Recalled{Cancellations: []*wire.Terminate{order}}
+			if hasObeyed {
+				answer = r.result(&wire.Job{Id: order.GetJob()}, core.JobReport{State: core.JobCancelled, Ran: time.Minute})
+				answer.Results[0].Cancellation = order
+			}
+			r.returnAfter(0, "first/spool", answer, core.JobID(order.GetJob()))()
+			if job := r.job(savedLeader); job.State != core.JobCompleting {
+				t.Errorf("shape %d: the job is %s", shape, job.State)
+			}
+			want := core.JobPending
+			if hasSucceeded {
+				want = core.JobCompleted
+				r.recall("n1", r.savedResult(core.JobCompleted), 1)
+			} else {
+				r.apply(core.ReportJobs{Reports: []core.JobReport{{Job: savedLeader, Attempt: 1, State: core.JobCancelled}}})
+			}
+			if got := r.job(savedLeader).State; got != want {
+				t.Errorf("shape %d: the job ends as %s", shape, got)
 			}
 		})
 	}

@@ -39,7 +39,7 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 		r.addResult(result)
 	}
 	if r.view.Has(feature.RebuildRecords) {
-		r.addStopping(answer.GetRecalled().GetCancellations())
+		r.addStops(answer.GetRecalled())
 		r.addUnfinished(answer.GetRecalled(), r.withoutUndecided(hello.GetRunning()))
 		r.addSuspensions(answer.GetRecalled().GetSuspensions(), hello.GetRunning())
 		if err := r.raiseTimeLimits(ctx, answer.GetRecalled().GetTimeLimits()); err != nil {

@@ -1,6 +1,8 @@
 package dispatch
 
 import (
+	"cmp"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
@@ -16,8 +18,9 @@ func isOwnResult(report core.JobReport) bool {
 // interpretKept gives the kept result of a job's script the state and the failed node that the lost cluster's leader has
 // given it, or would have. order has stopped the script, and may be nil.
 func (r *recollection) interpretKept(job *core.Job, report core.JobReport, order *wire.Terminate) core.JobReport {
-	isOvertaken := order.GetCancelledBy() != "" || (order != nil && isInterrupted(report))
-	if isOvertaken && isOwnResult(report) { // it has exited before the order has reached it
+	isUnknownGrace := order.GetIsGrace() && job != nil && !job.InGrace()
+	isOvertaken := order.GetCancelledBy() != "" || isUnknownGrace || (order != nil && isInterrupted(report))
+	if isOvertaken && isOwnResult(report) { // it has exited before the order could kill it
 		report.State = core.JobCancelled
 	}
 	if !r.hasScript(job) || order.GetCancelledBy() != "" || !r.view.Has(feature.RebuildRecords) {
@@ -51,19 +54,50 @@ func (r *recollection) addLoss(report core.JobReport) {
 	r.reports = append(r.reports, report)
 }
 
-// addStopping ends the saved attempts whose scripts have not yet obeyed an order of the lost cluster. Their reports will say
-// only CANCELLED, which is right if a user has given that order.
-func (r *recollection) addStopping(orders []*wire.Terminate) {
-	for _, order := range orders {
-		job := r.running(core.JobID(order.GetJob()), order.GetAttempt())
-		if !r.hasScript(job) {
-			continue
-		}
-		report := r.interpretKept(job, core.JobReport{Job: job.ID, Attempt: job.Attempt, State: core.JobCancelled}, order)
-		if report.State != core.JobCancelled {
-			r.addLoss(report)
-		}
+// addStops ends the saved attempts that the lost cluster had ordered to stop, unless their scripts have a result here.
+func (r *recollection) addStops(recalled *wire.Recalled) {
+	for _, order := range recalled.GetCancellations() {
+		r.addStopOfScript(order)
+		r.addStopOfTasks(order)
 	}
+	for _, result := range recalled.GetResults() {
+		r.addStopOfTasks(result.GetCancellation())
+	}
+}
+
+// undisturbed returns the job of an order, which may be nil, if the state knows of no reason to end that attempt.
+func (r *recollection) undisturbed(order *wire.Terminate) *core.Job {
+	job := r.view.Job(core.JobID(order.GetJob()))
+	if job == nil || job.Attempt != order.GetAttempt() || job.InGrace() {
+		return nil
+	}
+	if job.State != core.JobRunning && job.State != core.JobSuspended {
+		return nil
+	}
+	return job
+}
+
+// addStopOfScript takes in an order that a script has not obeyed yet. Its report will say only CANCELLED, which is right if a
+// user has given that order.
+func (r *recollection) addStopOfScript(order *wire.Terminate) {
+	if job := r.undisturbed(order); r.hasScript(job) && order.GetCancelledBy() == "" {
+		r.addLoss(r.interpretKept(job, core.JobReport{Job: job.ID, Attempt: job.Attempt, State: core.JobCancelled}, order))
+	}
+}
+
+// addStopOfTasks takes in an order that has killed a job's tasks here. Its script's node may have missed that, and must not go
+// on as if those had finished. If it has a result after all, that is final.
+func (r *recollection) addStopOfTasks(order *wire.Terminate) {
+	job, failed := r.undisturbed(order), order.GetFailure()
+	if job == nil || failed == nil || r.hasScript(job) || !holdsNode(job, r.node) {
+		return
+	}
+	report := core.JobReport{
+		Job: job.ID, Attempt: job.Attempt, State: core.JobNodeFail, Reason: core.ReasonNodeDown, FaultyNode: r.node,
+		Message: "the lost cluster had stopped it on " + r.node,
+	}
+	cause := cmp.Or(cut(failed.GetCause(), core.MaxNameBytes), core.CauseDown)
+	r.reports = append(r.reports, withFailedNode(report, cut(failed.GetNode(), core.MaxNameBytes), cause))
 }
 
 // noteFailure gives the record of a launch the failure that its result names, if any.

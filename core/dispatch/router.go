@@ -342,6 +342,9 @@ func withCause(job *core.Job, m *wire.ControllerMessage) *wire.ControllerMessage
 	if job != nil && job.Attempt == order.GetAttempt() && job.Failed().Node != "" {
 		order.Failure = &wire.Failure{Node: job.Failed().Node, Cause: job.Failed().Cause}
 	}
+	if job != nil && job.Spec.On().HetOffset > 0 {
+		return withInterruption(job, m)
+	}
 	return m
 }
 

@@ -259,7 +259,8 @@ func (s *steps) settle(job *core.Job) {
 		suspended := job.State == core.JobSuspended
 		switch {
 		case job.Attempt != known.attempt || !job.State.Allocated() || job.State == core.JobCompleting:
-			host.push(s.term.endings.withExit(terminate(attempt{job.ID, known.attempt}, terminationMessage(job))))
+			order := withInterruption(job, terminate(attempt{job.ID, known.attempt}, terminationMessage(job)))
+			host.push(s.term.endings.withExit(order))
 			delete(s.hosts[job.ID], host)
 		case suspended != known.suspended:
 			known.suspended = suspended

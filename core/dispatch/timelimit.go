@@ -64,7 +64,7 @@ func (r *router) sendGrace(s *session, job *core.Job) {
 	}
 	s.attempts.markWarned(job.ID)
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Signal{Signal: &wire.SignalJob{
-		Job: uint64(job.ID), Attempt: job.Attempt, Signal: int32(syscall.SIGTERM),
+		Job: uint64(job.ID), Attempt: job.Attempt, Signal: int32(syscall.SIGTERM), BeginsGrace: true,
 	}}})
 }
 

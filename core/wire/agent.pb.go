@@ -2375,7 +2375,8 @@ type Terminate struct {
 	Confirm       bool                   `protobuf:"varint,5,opt,name=confirm,proto3" json:"confirm,omitempty"`                           // list the attempt in JobReports.cleared once nothing of it is left on the node
 	Exit          *JobExit               `protobuf:"bytes,6,opt,name=exit,proto3" json:"exit,omitempty"`                                  // not set: unknown
 	CancelledBy   string                 `protobuf:"bytes,7,opt,name=cancelled_by,json=cancelledBy,proto3" json:"cancelled_by,omitempty"` // the user who has cancelled the job; empty: it may run again
-	Failure       *Failure               `protobuf:"bytes,8,opt,name=failure,proto3" json:"failure,omitempty"`                            // the node whose failure ends the attempt, and its cause; not set: none
+	Failure       *Failure               `protobuf:"bytes,8,opt,name=failure,proto3" json:"failure,omitempty"`                            // the node whose failure ends the attempt, and its cause; not set: none. Away from the script, empty: unknown
+	IsGrace       bool                   `protobuf:"varint,9,opt,name=is_grace,json=isGrace,proto3" json:"is_grace,omitempty"`            // only in the spool: it stands for a SignalJob with begins_grace
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2464,6 +2465,13 @@ func (x *Terminate) GetFailure() *Failure {
 		return x.Failure
 	}
 	return nil
+}
+
+func (x *Terminate) GetIsGrace() bool {
+	if x != nil {
+		return x.IsGrace
+	}
+	return false
 }
 
 // Replace the time limit of a running job. It may be repeated.
@@ -2665,6 +2673,7 @@ type SignalJob struct {
 	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Signal        int32                  `protobuf:"varint,3,opt,name=signal,proto3" json:"signal,omitempty"`
 	Scope         SignalScope            `protobuf:"varint,4,opt,name=scope,proto3,enum=rowel.v1.SignalScope" json:"scope,omitempty"`
+	BeginsGrace   bool                   `protobuf:"varint,5,opt,name=begins_grace,json=beginsGrace,proto3" json:"begins_grace,omitempty"` // the job is preempted, however it ends
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2725,6 +2734,13 @@ func (x *SignalJob) GetScope() SignalScope {
 		return x.Scope
 	}
 	return SignalScope_SIGNAL_SCOPE_UNSPECIFIED
+}
+
+func (x *SignalJob) GetBeginsGrace() bool {
+	if x != nil {
+		return x.BeginsGrace
+	}
+	return false
 }
 
 // Acknowledges reports that are durably stored, so that the agent can discard them.
@@ -3406,7 +3422,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x10topology_pattern\x18\t \x01(\tR\x0ftopologyPattern\x12;\n" +
 	"\rstep_defaults\x18\n" +
 	" \x01(\v2\x16.rowel.v1.StepDefaultsR\fstepDefaults\x12)\n" +
-	"\x11one_task_per_core\x18\v \x01(\bR\x0eoneTaskPerCore\"\x85\x02\n" +
+	"\x11one_task_per_core\x18\v \x01(\bR\x0eoneTaskPerCore\"\xa0\x02\n" +
 	"\tTerminate\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +
@@ -3415,7 +3431,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aconfirm\x18\x05 \x01(\bR\aconfirm\x12%\n" +
 	"\x04exit\x18\x06 \x01(\v2\x11.rowel.v1.JobExitR\x04exit\x12!\n" +
 	"\fcancelled_by\x18\a \x01(\tR\vcancelledBy\x12+\n" +
-	"\afailure\x18\b \x01(\v2\x11.rowel.v1.FailureR\afailure\"w\n" +
+	"\afailure\x18\b \x01(\v2\x11.rowel.v1.FailureR\afailure\x12\x19\n" +
+	"\bis_grace\x18\t \x01(\bR\aisGrace\"w\n" +
 	"\fSetTimeLimit\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
@@ -3429,12 +3446,13 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x1c\n" +
 	"\tsuspended\x18\x03 \x01(\bR\tsuspended\x12&\n" +
 	"\x0fsince_unix_nano\x18\x04 \x01(\x03R\rsinceUnixNano\x12/\n" +
-	"\x13earlier_nanoseconds\x18\x05 \x01(\x03R\x12earlierNanoseconds\"|\n" +
+	"\x13earlier_nanoseconds\x18\x05 \x01(\x03R\x12earlierNanoseconds\"\x9f\x01\n" +
 	"\tSignalJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x16\n" +
 	"\x06signal\x18\x03 \x01(\x05R\x06signal\x12+\n" +
-	"\x05scope\x18\x04 \x01(\x0e2\x15.rowel.v1.SignalScopeR\x05scope\"a\n" +
+	"\x05scope\x18\x04 \x01(\x0e2\x15.rowel.v1.SignalScopeR\x05scope\x12!\n" +
+	"\fbegins_grace\x18\x05 \x01(\bR\vbeginsGrace\"a\n" +
 	"\n" +
 	"ReportsAck\x12(\n" +
 	"\x04jobs\x18\x01 \x03(\v2\x14.rowel.v1.RunningJobR\x04jobs\x12)\n" +
