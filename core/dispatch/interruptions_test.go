@@ -173,3 +173,33 @@ func TestOrderThatOnlyAnotherNodeHasGotStopsASavedAttempt(t *testing.T) {
 		})
 	}
 }
+
+func TestOtherNodesLearnWhetherAJobIsStoppedToRunAgain(t *testing.T) {
+	exits := func(r *room, id core.JobID) {
+		r.apply(core.ReportJobs{Reports: []core.JobReport{{Job: id, Attempt: 1, State: core.JobFailed, Completing: true}}})
+	}
+	for name, test := range map[string]struct {
+		end  func(*room, core.JobID)
+		want bool
+	}{
+		"cancelled":        {end: (*room).cancel},
+		"its script exits": {end: exits},
+		"its first node is down": {want: true, end: func(r *room, _ core.JobID) {
+			r.apply(core.MarkNodes{Marks: []core.NodeMark{{Name: "n1", Down: true}}})
+		}},
+		"requeued": {want: true, end: func(r *room, id core.JobID) {
+			r.apply(core.RequeueJobs{JobSelection: core.SelectionOf(r.job(id)), By: "ann"})
+		}},
+	} {
+		inRoom(t, func(t *testing.T, r *room) {
+			r.node("n1")
+			r.node("n2")
+			id := r.start("n1", "n2")
+			n2 := r.connect("n2", "b", running(id)...)
+			test.end(r, id)
+			if order := n2.next().GetTerminate(); order == nil || (order.GetFailure() != nil) != test.want {
+				t.Errorf("%s: the order is %v", name, order)
+			}
+		})
+	}
+}

@@ -103,13 +103,14 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	wasOrdered := report.State == core.JobCancelled || report.State == core.JobPreempted
 	cancelledBy := cut(result.GetCancellation().GetCancelledBy(), core.MaxNameBytes)
 	wasCancelled := wasOrdered && cancelledBy != ""
+	wasRequeued := wasOrdered && result.GetCancellation().GetCause() == wire.KillCause_KILL_CAUSE_REQUEUE
 	report.Final = launch == nil && r.isFinal(report, result.GetCancellation())
 	switch {
 	case launch == nil && saved != nil && (isOwn || wasCancelled):
 		r.addLastSuspension(saved, result.GetSuspension(), report.EndedAt)
 		r.reports = append(r.reports, report)
 		r.addComponentReports(saved, report, result)
-	case launch == nil && saved != nil && isForOthers:
+	case launch == nil && saved != nil && (isForOthers || wasRequeued):
 		r.addLoss(report)
 	case launch == nil && saved != nil && saved.State == core.JobSuspended && report.State == core.JobNodeFail:
 		r.reports = append(r.reports, report) // the registration would resume it first

@@ -42,8 +42,8 @@ func namesFailure(report core.JobReport) bool {
 	return report.Failure != nil && report.Failure.Cause != ""
 }
 
-// addLoss ends a saved attempt that has failed with another node, or was preempted. It counts until the save. Left to the
-// registration, it would be a failure of this node.
+// addLoss ends a saved attempt that has failed with another node, or was preempted or requeued. It counts until the save.
+// Left to the registration, it would be a failure of this node.
 func (r *recollection) addLoss(report core.JobReport) {
 	if !namesFailure(report) {
 		report = withFailedNode(report, "", core.CauseDown)

@@ -91,7 +91,11 @@ func TestRecalledAttemptEndsAsItDidInTheLostCluster(t *testing.T) {
 		},
 
 		"saved, and preempted": {job: saved, report: stopped, order: forOthers, want: "4 NODE_FAIL node= cause=down waived=true"},
-		"once, and preempted":  {job: once, report: stopped, order: forOthers, want: "3 PREEMPTED node= cause= waived=false"},
+		"saved, and requeued": {
+			job: saved, report: stopped, order: &wire.Terminate{Cause: wire.KillCause_KILL_CAUSE_REQUEUE},
+			want: "4 NODE_FAIL node= cause=down waived=true",
+		},
+		"once, and preempted": {job: once, report: stopped, order: forOthers, want: "3 PREEMPTED node= cause= waived=false"},
 	} {
 		inRoom(t, func(t *testing.T, lost *room) {
 			r := rebuildAfter(lost, func() {
