@@ -2376,7 +2376,7 @@ type Terminate struct {
 	Exit          *JobExit               `protobuf:"bytes,6,opt,name=exit,proto3" json:"exit,omitempty"`                                  // not set: unknown
 	CancelledBy   string                 `protobuf:"bytes,7,opt,name=cancelled_by,json=cancelledBy,proto3" json:"cancelled_by,omitempty"` // the user who has cancelled the job; empty: it may run again
 	Failure       *Failure               `protobuf:"bytes,8,opt,name=failure,proto3" json:"failure,omitempty"`                            // the node whose failure ends the attempt, and its cause; not set: none. Away from the script, empty: unknown
-	IsGrace       bool                   `protobuf:"varint,9,opt,name=is_grace,json=isGrace,proto3" json:"is_grace,omitempty"`            // only in the spool: it stands for a SignalJob with begins_grace
+	IsGrace       bool                   `protobuf:"varint,9,opt,name=is_grace,json=isGrace,proto3" json:"is_grace,omitempty"`            // only from the spool: the attempt has had a SignalJob with begins_grace
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -201,8 +201,9 @@ func (s *Spool) keptAttempts() (all []*wire.KeptResult, _ error) {
 		if entry.GetReport() != nil && mayChange(known.GetReport()) {
 			known.Report = entry.GetReport()
 		}
-		if entry.GetCancellation() != nil && known.GetCancellation().GetCancelledBy() == "" {
-			known.Cancellation = entry.GetCancellation()
+		if order := entry.GetCancellation(); order != nil && known.GetCancellation().GetCancelledBy() == "" {
+			order.IsGrace = order.GetIsGrace() || known.GetCancellation().GetIsGrace()
+			known.Cancellation = order
 		}
 		if len(entry.GetComponents()) > 0 {
 			known.Components = entry.GetComponents()

@@ -173,3 +173,18 @@ func TestOrderToStopIsRecalledBeforeTheResult(t *testing.T) {
 		t.Errorf("got %v, %v", orders, err)
 	}
 }
+
+// A script that exits within its grace time is still ordered to stop, while its epilog runs.
+func TestLaterOrderKeepsAGraceTime(t *testing.T) {
+	s := At(t.TempDir())
+	_ = s.KeepCancellation(&wire.Terminate{Job: 1, Attempt: 1, IsGrace: true})
+	_ = s.KeepCancellation(&wire.Terminate{Job: 1, Attempt: 1, Why: "preempted"})
+	_ = s.KeepResult(core.JobReport{Job: 1, Attempt: 1, State: core.JobCompleted})
+	results, err := s.KeptResults()
+	if err != nil || len(results) != 1 {
+		t.Fatalf("got %v, %v", results, err)
+	}
+	if order := results[0].GetCancellation(); !order.GetIsGrace() || order.GetWhy() != "preempted" {
+		t.Errorf("the order is %v", order)
+	}
+}
