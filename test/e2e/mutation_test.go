@@ -33,8 +33,10 @@ var mutations = []mutation{
 	{"any-error", "core/consensus/internal/failstop/latch.go", "(l *Latch) Fail(", "return", "TestTimedFailStop/io-error", "no 503"},
 	{"snapshot-errors", "core/consensus/internal/failstop/latch.go", "(l *Latch) Fail(", "if kind == DeathSnapshotStore || kind == DeathStateMachine { return }", "TestTimedFailStop/snapshot", "no 503"},
 	{"listener", "core/consensus/internal/failstop/latch.go", "(l *Latch) Fail(", "if kind == DeathTransport { return }", "TestTimedFailStop/port", "no 503"},
-	{"dead-probe", "core/probe/probe.go", "(c *Check) Set(", "if word == Dead { return }", "TestTimedFailStop/removed", "no 503"},
-	{name: "dead-probe", file: "core/probe/relay.go", function: "reportOf(", statement: "if word == Dead { word = OK }"},
+	{
+		name: "dead-probe", file: "core/probe/probe.go", function: "answersFor(", test: "TestTimedFailStop/removed", says: "no 503",
+		statement: "for i := range checks { if checks[i].Word == Dead { checks[i].Word = OK } }",
+	},
 	{"exit", "core/supervisor/death.go", "(w DeathWatch) end(", "return", "TestTimedFailStop/removed", "no exit 70"},
 	{"crash", "core/supervisor/guard.go", "judge(", `return status.ExitStatus(), ""`, "TestTimedCrashExits70", "no exit 70"},
 	{"stall-notice", "core/consensus/internal/failstop/stall_watchdog.go", "(w *StallWatchdog) IsStalled(", "return false", "TestTimedStalledDisk", "no 503"},
