@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -58,6 +59,23 @@ func (p *process) awaitLogged(text string) {
 func (c *cluster) awaitOutput(text string, args ...string) {
 	c.t.Helper()
 	eventually(c.t, hangTimeout, fmt.Sprintf("%q prints %q", args, text), func() bool { return strings.Contains(c.rowel(args...), text) })
+}
+
+// awaitSlurmSettings returns once each controller has the leader's slurm block. Commands read it from any controller,
+// and a follower learns of a change with the leader's next message.
+func (c *cluster) awaitSlurmSettings() {
+	c.t.Helper()
+	spec, _, err := c.client.Spec(c.t.Context())
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	for _, r := range c.replicas {
+		local := r.root()
+		eventually(c.t, hangTimeout, r.name+" has the slurm block", func() bool {
+			settings, err := local.SlurmSettings(c.t.Context())
+			return err == nil && reflect.DeepEqual(settings, spec.Slurm)
+		})
+	}
 }
 
 // awaitFile is a shell command that waits for a file.
