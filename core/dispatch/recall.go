@@ -189,9 +189,12 @@ func (r *recollection) replacesLoss(report core.JobReport) bool {
 // does not send, only the jobs that must not start twice get a record.
 func (r *recollection) addUnfinished(recalled *wire.Recalled, running []*wire.RunningJob) {
 	for _, kept := range recalled.GetUnfinished() {
-		launch := r.laterLaunch(kept)
+		launch, order := r.laterLaunch(kept), cancellationOf(recalled, kept)
 		switch {
 		case launch == nil:
+		case order != nil && r.hasScript(launch): // its script has not obeyed yet
+			launch.CancelledBy = cut(order.GetCancelledBy(), core.MaxNameBytes)
+			r.addFinished(launch, core.JobReport{State: core.JobCancelled}, &wire.KeptResult{Components: recalled.GetComponents()})
 		case launch.HetLeader() == 0 && isListed(running, kept.GetId(), kept.GetAttempt()): // its first node may be lost
 			r.add(state.EndedByRebuild(launch))
 		default:
@@ -205,6 +208,16 @@ func (r *recollection) addUnfinished(recalled *wire.Recalled, running []*wire.Ru
 			r.add(record)
 		}
 	}
+}
+
+// cancellationOf returns the order with which a user has cancelled an attempt without a result, or nil.
+func cancellationOf(recalled *wire.Recalled, launch *wire.Job) *wire.Terminate {
+	for _, order := range recalled.GetCancellations() {
+		if order.GetJob() == launch.GetId() && order.GetAttempt() == launch.GetAttempt() && order.GetCancelledBy() != "" {
+			return order
+		}
+	}
+	return nil
 }
 
 // addWithoutResult leaves an attempt to the node of its script, unless the job must not start twice: that node may be lost.

@@ -86,3 +86,47 @@ func TestCancellationOutranksTheScriptsExit(t *testing.T) {
 		}
 	}
 }
+
+func TestCancellationReplacesTheLossThatAnotherNodeHasRecorded(t *testing.T) {
+	inRoom(t, func(t *testing.T, lost *room) {
+		r := rebuild(lost)
+		defer r.stop()
+		launches := []*wire.Job{r.launch(startedOnce, "n1", "n2")}
+		r.recall("n2", &wire.Recalled{Unfinished: launches}, startedOnce)
+		order := &wire.Terminate{Job: uint64(startedOnce), Attempt: 1, CancelledBy: "ann"}
+		r.recall("n1", &wire.Recalled{Unfinished: launches, Cancellations: []*wire.Terminate{order}}, 1, startedOnce)
+		if got := r.ended(); got != "3 CANCELLED 0s 0:15 n1" {
+			t.Errorf("got %s", got)
+		}
+	})
+}
+
+func TestLaterAttemptThatStillObeysItsCancellationDoesNotRunAgain(t *testing.T) {
+	for name, test := range map[string]struct {
+		order *wire.Terminate
+		node  string
+		want  core.JobState
+	}{
+		"cancelled":       {order: &wire.Terminate{Job: 2, Attempt: 1, CancelledBy: "ann"}, node: "n1", want: core.JobCancelled},
+		"another node":    {order: &wire.Terminate{Job: 2, Attempt: 1, CancelledBy: "ann"}, node: "n2", want: core.JobPending},
+		"another job":     {order: &wire.Terminate{Job: 9, Attempt: 1, CancelledBy: "ann"}, node: "n1", want: core.JobPending},
+		"another attempt": {order: &wire.Terminate{Job: 2, Attempt: 7, CancelledBy: "ann"}, node: "n1", want: core.JobPending},
+		"requeued":        {order: &wire.Terminate{Job: 2, Attempt: 1}, node: "n1", want: core.JobPending},
+	} {
+		for _, otherNodeIsFirst := range []bool{false, true} {
+			inRoom(t, func(t *testing.T, lost *room) {
+				r := rebuild(lost)
+				defer r.stop()
+				launches := []*wire.Job{r.launch(startedLater, "n1", "n2")}
+				if otherNodeIsFirst && test.node == "n1" {
+					r.recall("n2", &wire.Recalled{Unfinished: launches}, startedLater)
+				}
+				r.recall(test.node, &wire.Recalled{Unfinished: launches, Cancellations: []*wire.Terminate{test.order}}, 1, startedLater)
+				job := r.job(startedLater)
+				if job.State != test.want || (job.CancelledBy == "ann") != (test.want == core.JobCancelled) {
+					t.Errorf("%s: the job is %s, and cancelled by %q", name, job.State, job.CancelledBy)
+				}
+			})
+		}
+	}
+}

@@ -106,13 +106,14 @@ func (e *entry) recover(record core.Job, savedAt time.Time) bool {
 	runs := own != nil && own.State.Allocated() && own.Attempt == record.Attempt && !record.StartedAt.IsZero()
 	later := cmp.Or(record.StartedAt, record.EndedAt).After(savedAt)
 	known := own != nil && own.State.Terminal() && own.StartedAt.Equal(record.StartedAt) && own.EndedAt.Equal(record.EndedAt)
-	if known || (!runs && !later) {
+	isCorrection := own != nil && own.EndedByRebuild() && !record.EndedByRebuild()
+	if (known && !isCorrection) || (!runs && !later) {
 		return false
 	}
 	if record.EndedByRebuild() && (e.fromOtherNode(&record) != nil || !settlePresumed(own, &record)) {
 		return false
 	}
-	if own != nil && own.EndedByRebuild() && !record.EndedByRebuild() && !record.QueuedAgain() {
+	if isCorrection && !record.QueuedAgain() {
 		e.correctPresumed(own, &record)
 		return true
 	}
