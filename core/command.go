@@ -102,8 +102,8 @@ type JobReport struct {
 	// leader sets it. Feature level 9.
 	Final bool
 
-	// Interrupted means that a step has lost its tasks on another node, which has not completed a step since. Only an agent
-	// sets it; the leader decides what it means, and keeps it out of the log.
+	// Interrupted means that a step has lost its tasks on another node, which has not completed a step since, or that
+	// the job's grace time has begun. Only an agent sets it; the leader decides what it means, and keeps it out of the log.
 	Interrupted bool
 
 	// Completing means that the job's processes have exited, and that a final report follows its epilogs. Feature level 5.

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"syscall"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
@@ -103,4 +104,25 @@ func TestGraceTimeAndRequeueAreRecalled(t *testing.T) {
 		s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Terminate{Terminate: &wire.Terminate{Job: job, Attempt: 1}}})
 		s.report()
 	}
+}
+
+func TestReportSaysThatAGraceTimeHasBegun(t *testing.T) {
+	t.Parallel()
+	n, s := connected(t)
+	for id, beginsGrace := range []bool{false, true} {
+		job := testJob(t, core.JobID(id+1))
+		s.launch(job, script("trap 'exit 0' TERM; echo $$ >pid; sleep 300 & wait"))
+		pidIn(t, job.Spec.WorkDir+"/pid")
+		signal := &wire.SignalJob{
+			Job: uint64(job.ID), Attempt: 1, Signal: int32(syscall.SIGTERM), Scope: wire.SignalScope_SIGNAL_SCOPE_SCRIPT, BeginsGrace: beginsGrace,
+		}
+		s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Signal{Signal: signal}})
+		if report := s.report(); report.State != core.JobCompleted || report.Interrupted != beginsGrace {
+			t.Errorf("grace time: %t; the report is %+v", beginsGrace, report)
+		}
+	}
+	within(t, "the result has its order", func() bool {
+		results := n.agent.recalled().GetRecalled().GetResults()
+		return len(results) == 2 && results[1].GetCancellation().GetCause() == wire.KillCause_KILL_CAUSE_PREEMPTION
+	})
 }

@@ -10,7 +10,8 @@ import (
 )
 
 // The other nodes of a job can kill its tasks before the first has the order, or while it is unreachable. The script then sees
-// only that a step has failed, and may exit with any status. That status is not the job's result.
+// only that a step has failed, and may exit with any status. That status is not the job's result. The same holds for a
+// script whose steps have had the signal of a grace time.
 
 func isInterrupted(report core.JobReport) bool {
 	return report.Interrupted && (report.State == core.JobCompleted || report.State == core.JobFailed)
@@ -45,6 +46,7 @@ func judgeInterruption(view *state.View, report core.JobReport) core.JobReport {
 	rebuild := view.Rebuild()
 	switch {
 	case isCurrent && job.Result != 0: // the state has taken its exit status
+	case isCurrent && job.InGrace(): // the state preempts it, whatever its exit status
 	case !isCurrent || job.State == core.JobCompleting:
 		report.State = core.JobCancelled // as if the order had come first
 	case !rebuild.At.IsZero() && !job.StartedAt.After(rebuild.SavedAt): // the backup lacks the lost cluster's orders
@@ -57,7 +59,7 @@ func judgeInterruption(view *state.View, report core.JobReport) core.JobReport {
 func asLostWithTasks(report core.JobReport) core.JobReport {
 	report.State, report.Reason = core.JobNodeFail, core.ReasonNodeDown
 	report.ExitCode, report.Signal = core.ExitFailure, 0
-	report.Message = "a step has lost its tasks on another node"
+	report.Message = "a step was killed, or has lost its tasks on another node"
 	return withFailedNode(report, "", core.CauseUnconfirmedShutdown)
 }
 

@@ -1,6 +1,7 @@
 package dispatch_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -92,10 +93,7 @@ func TestRebuildTakesNoResultThatFollowsALostStep(t *testing.T) {
 			}
 			r.returnAfter(0, "first/spool", &wire.Recalled{})()
 			r.recall("n1", answer, 1, saved)
-			n1, hello := r.open("n1"), helloOf("n1", 1, saved)
-			hello.Cluster = r.binding()
-			n1.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: hello}})
-			n1.reportAt(time.Now(), report)
+			r.reconnect("n1", 1, saved).reportAt(time.Now(), report)
 			if got := r.failures(); got != test.want {
 				t.Errorf("%s: got %s", name, got)
 			}
@@ -202,4 +200,53 @@ func TestOtherNodesLearnWhetherAJobIsStoppedToRunAgain(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOrdersThatDoNotConcernASavedAttemptLeaveItRunning(t *testing.T) {
+	failure := &wire.Failure{Node: "n1"}
+	for name, test := range map[string]struct {
+		node  string
+		order *wire.Terminate
+	}{
+		"another attempt's script": {node: "n1", order: &wire.Terminate{Attempt: 7, Cause: wire.KillCause_KILL_CAUSE_REQUEUE}},
+		"another attempt's tasks":  {node: "n2", order: &wire.Terminate{Attempt: 7, Failure: failure}},
+		"after the script's end":   {node: "n2", order: &wire.Terminate{Attempt: 1}},
+		"on a foreign node":        {node: "n3", order: &wire.Terminate{Attempt: 1, Failure: failure}},
+	} {
+		inRoom(t, func(t *testing.T, lost *room) {
+			r := rebuildWithWideJob(lost)
+			defer r.stop()
+			test.order.Job = uint64(startedFirst)
+			hello := helloOf(test.node, 1, startedFirst)
+			if test.node == "n2" {
+				hello.Node.BootId = "first/spool"
+			}
+			r.greet(hello, &wire.Recalled{Cancellations: []*wire.Terminate{test.order}})
+			if got := r.job(startedFirst).State; got != core.JobRunning {
+				t.Errorf("%s: the job is %s", name, got)
+			}
+		})
+	}
+}
+
+func TestAttemptOfTheRebuiltClusterDecidesWhatALostStepMeans(t *testing.T) {
+	inRoom(t, func(t *testing.T, lost *room) {
+		r := rebuildWithWideJob(lost)
+		defer r.stop()
+		r.recall("n1", &wire.Recalled{}, 1, startedFirst)
+		r.returnAfter(0, "first/spool", &wire.Recalled{}, startedFirst)()
+		n1 := r.reconnect("n1", 1, startedFirst)
+		time.Sleep(time.Second) // no job starts until both nodes are registered
+		id := r.start("n1")
+		report := core.JobReport{Job: id, Attempt: r.job(id).Attempt, State: core.JobCompleted, Ran: time.Minute, Interrupted: true}
+		unknown := core.JobReport{Job: id + 1, Attempt: 1, State: core.JobCompleted, Interrupted: true}
+		reports := &wire.JobReports{Reports: []*wire.JobReport{wire.FromReport(unknown), wire.FromReport(report)}}
+		n1.say(&wire.AgentMessage{Kind: &wire.AgentMessage_Reports{Reports: reports}})
+		r.wantStateAfter(time.Second, id, core.JobCompleted)
+		for _, batch := range r.batches {
+			if slices.ContainsFunc(batch.Reports, func(logged core.JobReport) bool { return logged.Interrupted }) {
+				t.Errorf("the log has %+v", batch)
+			}
+		}
+	})
 }

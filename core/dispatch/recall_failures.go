@@ -18,7 +18,11 @@ func isOwnResult(report core.JobReport) bool {
 // interpretKept gives the kept result of a job's script the state and the failed node that the lost cluster's leader has
 // given it, or would have. order has stopped the script, and may be nil.
 func (r *recollection) interpretKept(job *core.Job, report core.JobReport, order *wire.Terminate) core.JobReport {
-	isUnknownGrace := order.GetIsGrace() && job != nil && !job.InGrace()
+	isKnownGrace := job != nil && job.InGrace() // the state preempts it, whatever its exit status
+	if isKnownGrace {
+		report.Interrupted = false
+	}
+	isUnknownGrace := order.GetIsGrace() && !isKnownGrace
 	isOvertaken := order.GetCancelledBy() != "" || isUnknownGrace || (order != nil && isInterrupted(report))
 	if isOvertaken && isOwnResult(report) { // it has exited before the order could kill it
 		report.State = core.JobCancelled

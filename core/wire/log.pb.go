@@ -3893,7 +3893,7 @@ type JobReport struct {
 	Survivors            bool                   `protobuf:"varint,17,opt,name=survivors,proto3" json:"survivors,omitempty"`                                                   // the drain is for processes that survived SIGKILL, and ends with them
 	SuspendedNanoseconds int64                  `protobuf:"varint,18,opt,name=suspended_nanoseconds,json=suspendedNanoseconds,proto3" json:"suspended_nanoseconds,omitempty"` // of a late result after a rebuild: the total of its suspensions; 0: as recorded
 	Final                bool                   `protobuf:"varint,19,opt,name=final,proto3" json:"final,omitempty"`                                                           // the result is from before a rebuild, and no node's fault since the save changes it
-	Interrupted          bool                   `protobuf:"varint,20,opt,name=interrupted,proto3" json:"interrupted,omitempty"`                                               // only from an agent: a step has lost its tasks on another node
+	Interrupted          bool                   `protobuf:"varint,20,opt,name=interrupted,proto3" json:"interrupted,omitempty"`                                               // only from an agent: a step has lost its tasks on another node, or a grace time has begun
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }

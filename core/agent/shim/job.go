@@ -53,6 +53,7 @@ type job struct {
 	exited  func(core.JobReport, *wire.JobExit) // reports the result before the epilog; may be nil
 	exit    atomic.Pointer[wire.JobExit]        // for a host: how the job ended on its first node; nil: unknown
 	derived atomic.Uint32                       // the highest wait status of its steps
+	inGrace atomic.Bool                         // it is preempted, and has had the signal for that
 
 	confinement confinement
 	failure     failureNotes

@@ -167,7 +167,8 @@ func (j *job) result(status unix.WaitStatus, c command) core.JobReport {
 		report.State, report.Reason, report.ExitCode = core.JobFailed, core.ReasonNonZeroExitCode, 1
 	}
 	report.Failure = j.failure.final(report)
-	report.Interrupted = j.steps != nil && j.steps.Interrupted()
+	hasLostStep := j.steps != nil && j.steps.Interrupted()
+	report.Interrupted = hasLostStep || j.inGrace.Load()
 	if report.State == core.JobFailed && report.Message == "" && lostOutput == nil {
 		report.Message = j.fullDisk(c)
 	}

@@ -239,6 +239,9 @@ func (s *server) handleRequest(request *wire.ShimRequest) error {
 		}
 	case *wire.ShimRequest_Signal:
 		if j := s.job; j != nil && j.is(kind.Signal.GetJob(), kind.Signal.GetAttempt()) {
+			if kind.Signal.GetBeginsGrace() {
+				j.inGrace.Store(true)
+			}
 			j.signal(unix.Signal(kind.Signal.GetSignal()), kind.Signal.GetScope())
 		}
 	case *wire.ShimRequest_Step:
