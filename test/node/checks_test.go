@@ -21,14 +21,18 @@ func TestShippedChecksJudgeARealNode(t *testing.T) {
 	n.submit(ann, `cd "$(mktemp -d)"; name='`+finding+`'; cp /bin/sh "$name"; "./$name" -c 'f() { f; }; ulimit -s 128; f'; rm -r "$PWD"`).
 		awaitEnd("COMPLETED")
 
+	// The emulated agent compiles one check at a time, and needs up to a minute for each.
+	awaitFit := func(name string) { n.awaitOutput("Check="+name+" Verdict=fit", "rowel", "node", "show", "n1") }
 	n.run("rowel", "plugin", "setup")
+	awaitFit("kernel")
 	n.run("sh", "-c", `echo '{"paths": ["/", "/home", "/dev/shm"], "min_free_percent": 1}' >/run/disk.json`)
 	for _, name := range others {
-		n.run("rowel", "plugin", "activate", name)
-	}
-	n.run("rowel", "plugin", "activate", "disk", "--config", "/run/disk.json")
-	for _, name := range append(others, "kernel") {
-		n.awaitOutput("Check="+name+" Verdict=fit", "rowel", "node", "show", "n1")
+		activate := []string{"rowel", "plugin", "activate", name}
+		if name == "disk" {
+			activate = append(activate, "--config", "/run/disk.json")
+		}
+		n.run(activate...)
+		awaitFit(name)
 	}
 	if status := n.run("rowel", "status"); strings.Contains(status, "check ") {
 		t.Errorf("the status has a warning about a check:\n%s", status)
