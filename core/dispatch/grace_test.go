@@ -44,7 +44,7 @@ func (r rebuilt) reconnect(node string, runs ...core.JobID) *agent {
 }
 
 func TestExitWithinAGraceTimeIsNeverAResult(t *testing.T) {
-	for isMarkedDown, want := range map[bool]core.JobState{false: core.JobPreempted, true: core.JobNodeFail} {
+	for _, isMarkedDown := range []bool{false, true} {
 		inRoom(t, func(t *testing.T, r *room) {
 			n1 := r.connect("n1", "a")
 			id := r.startPreemptible()
@@ -55,8 +55,10 @@ func TestExitWithinAGraceTimeIsNeverAResult(t *testing.T) {
 			if !isOfAttempt || signal.GetSignal() != int32(syscall.SIGTERM) || !signal.GetBeginsGrace() {
 				t.Errorf("the signal is %v", signal)
 			}
+			want := core.JobPreempted
 			if isMarkedDown {
 				r.apply(core.MarkNodes{Marks: []core.NodeMark{{Name: "n1", Down: true}}})
+				want = core.JobNodeFail
 			}
 			n1.reportAt(time.Now(), exitWithinGrace(id))
 			if got := r.job(id).State; got != want {
