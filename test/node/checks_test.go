@@ -3,6 +3,7 @@
 package node
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 )
@@ -25,13 +26,13 @@ func TestShippedChecksJudgeARealNode(t *testing.T) {
 	awaitFit := func(name string) { n.awaitOutput("Check="+name+" Verdict=fit", "rowel", "node", "show", "n1") }
 	n.run("rowel", "plugin", "setup")
 	awaitFit("kernel")
-	n.run("sh", "-c", `echo '{"paths": ["/", "/home", "/dev/shm"], "min_free_percent": 1}' >/run/disk.json`)
+	configs := map[string]string{
+		"disk":  `{"paths": ["/", "/home", "/dev/shm"], "min_free_percent": 1}`,
+		"clock": `{"max_offset_ms": 10000}`, // the guest has no NTP, and gets the time in whole seconds as it boots
+	}
 	for _, name := range others {
-		activate := []string{"rowel", "plugin", "activate", name}
-		if name == "disk" {
-			activate = append(activate, "--config", "/run/disk.json")
-		}
-		n.run(activate...)
+		n.run("sh", "-c", "echo '"+cmp.Or(configs[name], "{}")+"' >/run/check.json")
+		n.run("rowel", "plugin", "activate", name, "--config", "/run/check.json")
 		awaitFit(name)
 	}
 	if status := n.run("rowel", "status"); strings.Contains(status, "check ") {
