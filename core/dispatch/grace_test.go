@@ -101,8 +101,12 @@ func TestRepeatedReportOfAnExitWithinAGraceTimeIsNoResultAfterARebuild(t *testin
 			}
 			r.recall("n1", answer, 1, id)
 			r.reconnect("n1", 1, id).reportAt(time.Now(), exitWithinGrace(id))
-			if got := r.job(id).State; got != test.want {
-				t.Errorf("%s: the job is %s", name, got)
+			job := r.job(id)
+			if job.State != test.want {
+				t.Errorf("%s: the job is %s", name, job.State)
+			}
+			if isBilled := job.Elapsed(job.EndedAt) > 0; isBilled != test.isSavedInGrace {
+				t.Errorf("%s: it has run for %v", name, job.Elapsed(job.EndedAt))
 			}
 		})
 	}

@@ -97,6 +97,9 @@ func TestRebuildTakesNoResultThatFollowsALostStep(t *testing.T) {
 			if got := r.failures(); got != test.want {
 				t.Errorf("%s: got %s", name, got)
 			}
+			if job := r.job(test.job); job.State == core.JobNodeFail && job.ExitCode == 0 {
+				t.Errorf("%s: the exit code is 0", name)
+			}
 		})
 	}
 }
@@ -200,6 +203,46 @@ func TestOtherNodesLearnWhetherAJobIsStoppedToRunAgain(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOtherNodesAndComponentsLearnWhyAJobIsStopped(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		r.node("n1")
+		r.node("n2")
+		leader := r.startOnBoth(func(spec *core.JobSpec) { spec.Requeue = true })
+		n2 := r.connect("n2", "b", running(leader+1)...)
+		r.apply(core.RequeueJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: leader}}}, By: "ann"})
+		r.apply(core.ReportJobs{Reports: []core.JobReport{{Job: leader, Attempt: 1, State: core.JobCancelled}}})
+		if order := n2.next().GetTerminate(); order.GetFailure() == nil {
+			t.Errorf("after a requeue, the order is %v", order)
+		}
+	})
+	inRoom(t, func(t *testing.T, r *room) {
+		r.node("n1")
+		r.node("n2")
+		r.node("n3")
+		r.connect("n1", "a", running(r.start("n1", "n2", "n3"))...)
+		n2 := r.connect("n2", "b", running(1)...)
+		r.apply(core.MarkNodes{Marks: []core.NodeMark{{Name: "n3", Down: true}}})
+		if failure := n2.next().GetTerminate().GetFailure(); failure.GetNode() != "n3" || failure.GetCause() != core.CauseDown {
+			t.Errorf("after a node failure, the order has %v", failure)
+		}
+	})
+}
+
+func TestLaterHeterogeneousAttemptThatOutlastsTheRestoreHasNoResult(t *testing.T) {
+	inRoom(t, func(t *testing.T, lost *room) {
+		r := rebuildWithShape(lost, true, true)
+		defer r.stop()
+		leader, worker := r.laterComponents()
+		endedAt := r.View().Rebuild().At.Add(time.Second)
+		answer := r.result(leader, core.JobReport{State: core.JobCompleted, Ran: time.Minute, EndedAt: endedAt})
+		answer.Results[0].Components = []*wire.Job{worker}
+		r.recall("n1", answer, 1, savedLeader, core.JobID(leader.GetId()))
+		if got := r.ended(); got != "104 NODE_FAIL 0s 1:0 n1; 105 NODE_FAIL 0s 1:0 n2" {
+			t.Errorf("got %s", got)
+		}
+	})
 }
 
 func TestOrdersThatDoNotConcernASavedAttemptLeaveItRunning(t *testing.T) {

@@ -101,6 +101,21 @@ func TestCancellationReplacesTheLossThatAnotherNodeHasRecorded(t *testing.T) {
 	})
 }
 
+func TestComponentsShareTheCancellationOfALaterAttempt(t *testing.T) {
+	inRoom(t, func(t *testing.T, lost *room) {
+		r := rebuildAfter(lost, func() { lost.startOnBoth() })
+		defer r.stop()
+		r.skipped = time.Hour
+		leader, worker := r.laterComponents()
+		order := &wire.Terminate{Job: leader.GetId(), Attempt: 1, CancelledBy: "ann"}
+		answer := &wire.Recalled{Unfinished: []*wire.Job{leader}, Components: []*wire.Job{worker}, Cancellations: []*wire.Terminate{order}}
+		r.recall("n1", answer, 1, savedLeader)
+		if got := r.ended(); got != "104 CANCELLED 0s 0:15 n1; 105 CANCELLED 0s 0:15 n2" {
+			t.Errorf("got %s", got)
+		}
+	})
+}
+
 func TestLaterAttemptThatStillObeysItsCancellationDoesNotRunAgain(t *testing.T) {
 	for name, test := range map[string]struct {
 		order *wire.Terminate

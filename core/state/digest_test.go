@@ -132,6 +132,10 @@ func TestDigestCountsWhatIsInNoTable(t *testing.T) {
 	change("rebuild", func(h *db.Head) { h.Rebuild.WaitUntil = start })
 	change("backups", func(h *db.Head) { h.Backup.Records++ })
 	change("time of a rebuild", func(h *db.Head) { h.Rebuild.At = start })
+	change("a previous rebuild", func(h *db.Head) {
+		h.Rebuild = core.Rebuild{ClusterID: "lost", At: start, Previous: &core.Rebuild{ClusterID: "first"}}
+	})
+	change("no previous rebuild", func(h *db.Head) { h.Rebuild = core.Rebuild{ClusterID: "lost", At: start} })
 	change("earlier clusters", func(h *db.Head) { h.Rebuild.At, h.Rebuild.Earlier = start, "first" })
 	change("lacking files", func(h *db.Head) { h.Backup.Lacks = "/ca.key" })
 	change("host that lacks them", func(h *db.Head) { h.Backup.Lacks, h.Backup.LackedOn = "/ca.key", "ctl-1" })
