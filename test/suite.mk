@@ -151,8 +151,8 @@ test-node: deb ## test the Debian package in a QEMU guest with cgroup v2 and hom
 test-release-candidate: ## run every suite of .ci/run and the long ones, or SUITES, with the release's flags; takes several hours
 	FAST= .ci/run $(or $(SUITES),-release)
 
-torture: plugins ## inject power cuts, network partitions and process kills for two to three hours; requires root
-	ROWEL_TORTURE=1 go test -count=1 -timeout 3h -run TestChaos ./test/e2e
+torture: plugins ## inject power cuts, network partitions and process kills for about four hours on two cores; requires root
+	ROWEL_TORTURE=1 go test -count=1 -timeout 6h -run TestChaos ./test/e2e
 	ROWEL_TORTURE=1 go test -count=1 -timeout 90m -v -run 'Linearizable|PowerCuts|KilledAgent|ActivationsUnderLoad' ./test/e2e
 	ROWEL_TORTURE=1 go test -count=1 -timeout 30m -run '^TestHangOn|^TestEachLoopFreezes' ./test/e2e
 
