@@ -43,7 +43,7 @@ func (r *router) tellOfComponentEnd(view *state.View, job *core.Job) {
 		return
 	}
 	leader := view.Job(job.HetLeader())
-	if leader == nil || (leader.State != core.JobRunning && leader.State != core.JobSuspended) {
+	if !isUnstopped(leader) {
 		return
 	}
 	if s := r.joined[leader.BatchHost()]; s != nil {

@@ -72,10 +72,7 @@ func (r *recollection) addStops(recalled *wire.Recalled) {
 // undisturbed returns the job of an order, which may be nil, if the state knows of no reason to end that attempt.
 func (r *recollection) undisturbed(order *wire.Terminate) *core.Job {
 	job := r.view.Job(core.JobID(order.GetJob()))
-	if job == nil || job.Attempt != order.GetAttempt() || job.InGrace() {
-		return nil
-	}
-	if job.State != core.JobRunning && job.State != core.JobSuspended {
+	if !isUnstopped(job) || job.Attempt != order.GetAttempt() || job.InGrace() {
 		return nil
 	}
 	return job

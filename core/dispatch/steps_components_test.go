@@ -3,6 +3,7 @@ package dispatch_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
@@ -78,6 +79,24 @@ func TestStepManagerIsToldOfAComponentWithAnOlderAgent(t *testing.T) {
 		n1.launched()
 		if lost := n1.stepJob(phaseRunning).GetLost(); len(lost) != 1 || !strings.Contains(lost[0].GetReason(), "agent of node n2") {
 			t.Errorf("the manager lacks %v", lost)
+		}
+	})
+}
+
+// A manager that is told to do without a node forgets the tasks that it has lost there, so the script's exit status would count.
+func TestJobThatIsStoppedDoesNotGoOnWithoutItsFailedComponent(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		n1, n2 := r.link("n1", "1"), r.link("n2", "2")
+		leader := r.startOnBoth()
+		n2.stepJob(phaseRunning)
+		n2.launched()
+		_ = n1.hangUp()
+		n2.report(core.JobNodeFail, leader+1)
+		time.Sleep(time.Second)
+
+		news := r.link("n1", "1").stepJob(wire.StepJobPhase_STEP_JOB_PHASE_ENDING)
+		if lost := news.GetLost(); len(lost) > 0 {
+			t.Errorf("the manager is told to do without %v", lost)
 		}
 	})
 }

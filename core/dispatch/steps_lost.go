@@ -30,8 +30,10 @@ func whyLost(view *state.View, name string) string {
 	return ""
 }
 
-// lost returns the nodes of a whole job that steps cannot reach, and those of them that the job goes on without.
+// lost returns the nodes of a whole job that steps cannot reach, and those of them that the job goes on without. A job that is
+// being stopped drops none: its manager would forget the tasks that were killed there, and its script could still succeed.
 func (n *stepNodes) lost(view *state.View, job *core.Job) (lost, dropped []*wire.LostNode) {
+	goesOn := isUnstopped(view.Job(managing(view, job).ID))
 	for _, component := range wholeJob(view, job) {
 		unusable := n.whyUnusable(component, job.Attempt)
 		for _, on := range component.Placements {
@@ -41,12 +43,18 @@ func (n *stepNodes) lost(view *state.View, job *core.Job) (lost, dropped []*wire
 			}
 			node := &wire.LostNode{Node: on.Node, Reason: why, Healthy: unusable != ""}
 			lost = append(lost, node)
-			if node.GetHealthy() || component.Spec.On().NoKill {
+			isDispensable := node.GetHealthy() || component.Spec.On().NoKill
+			if goesOn && isDispensable {
 				dropped = append(dropped, node)
 			}
 		}
 	}
 	return lost, dropped
+}
+
+// isUnstopped reports whether a job, which may be nil, has processes that no controller has ordered to end.
+func isUnstopped(job *core.Job) bool {
+	return job != nil && (job.State == core.JobRunning || job.State == core.JobSuspended)
 }
 
 func sameLosses(a, b []*wire.LostNode) bool {
