@@ -59,6 +59,18 @@ func TestSrunAnswersSignalsAsTheSiteHasChosen(t *testing.T) {
 	})
 }
 
+// The epilog sends its signal between the end of the step and the release of the job.
+func TestInterruptAfterAnAbortKeepsTheTasksExitCode(t *testing.T) {
+	t.Parallel()
+	startCluster(t, strictSpec, []string{"n0"}).want(t, `set -m
+		printf '#!/bin/sh\nsleep 0.2; kill -INT $PPID' >epilog; chmod +x epilog
+		srun --epilog=./epilog sh -c 'touch up; exec sleep 600' 2>errors &
+		appears up
+		aborted() { grep -q forcing errors || ! kill -INT $!; }
+		eventually aborted
+		wait $!; echo $?`, "137\n")
+}
+
 func TestBatchScriptHasItsOwnPID(t *testing.T) {
 	t.Parallel()
 	startCluster(t, strictSpec, []string{"n0"}).want(t, `users_job <<<'[[ $SLURM_TASK_PID == $$ ]] && echo same'`, "same\n")

@@ -131,7 +131,18 @@ func (a *allocation) run(ctx context.Context, c *cli.Context, parts []*step.Call
 	call.Signals = signals
 	code, err := call.Run(ctx)
 	a.cancelled = call.Cancelled()
+	if a.cancelled {
+		discardInterrupts()
+	}
 	return code, err
+}
+
+// discardInterrupts gives srun the time to release its job and to return the tasks' exit code, although its user keeps
+// pressing Ctrl-C.
+func discardInterrupts() {
+	interrupts := make(chan os.Signal, 1)
+	signal.Notify(interrupts, unix.SIGINT)
+	time.AfterFunc(releasePatience, func() { signal.Stop(interrupts) })
 }
 
 // stopLater is signal.Stop without the wait, which is two thread switches for each signal and would delay the exit.
