@@ -99,6 +99,7 @@ var varyingLines = anyPattern(
 	`^srun: (Job \d+ step creation|Step created) .*`,
 	`^.*: line \d+: +\d+ Killed .*`, // bash reports it during some later command
 	`^(Building the plugin|Waiting for|rowel: simulated \d+%) .*`,
+	`^rowel: warning: check \S+ has no result from .*`, // the nodes are still compiling it
 )
 
 // varyingNumbers matches the commands whose numbers are measurements, or positions in the log. Their words are compared.
