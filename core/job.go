@@ -294,6 +294,16 @@ func (j *Job) NodeNames() []string {
 	return names
 }
 
+// NeededNodes returns the nodes whose failure ends the job: all of them or, with NoKill, the first. Each component of a
+// heterogeneous job has its own first node.
+func (j *Job) NeededNodes() []string {
+	names := j.NodeNames()
+	if j.Spec.On().NoKill && len(names) > 0 {
+		return names[:1]
+	}
+	return names
+}
+
 // FirstIndex returns the first array index of a record, or 0.
 func (j *Job) FirstIndex() uint32 {
 	if j.ArrayMaster() {

@@ -169,3 +169,23 @@ func TestOrderToStopNamesTheFailedNode(t *testing.T) {
 		}
 	})
 }
+
+func TestNoKillDoesNotCoverTheShutdownOfAComponentsFirstNode(t *testing.T) {
+	for _, isHeterogeneous := range []bool{false, true} {
+		inRoom(t, func(t *testing.T, r *room) {
+			n1, n2 := r.connect("n1", "a"), r.connect("n2", "b")
+			want := core.JobCompleted
+			if isHeterogeneous {
+				want = core.JobNodeFail
+				r.startOnBoth(func(spec *core.JobSpec) { spec.Terms = &core.Terms{NoKill: true} })
+			} else {
+				r.startWith(noKill, "n1", "n2")
+			}
+			n2.repeat(&wire.LaunchObstacles{ShutsDown: true}, 1)
+			n1.reportAt(time.Now(), core.JobReport{Job: 1, State: core.JobCompleted})
+			if got := r.job(1).State; got != want {
+				t.Errorf("heterogeneous %t: the job is %s", isHeterogeneous, got)
+			}
+		})
+	}
+}

@@ -131,22 +131,21 @@ func (r *recollection) blameLostNode(job *core.Job, report core.JobReport, resul
 	return withFailedNode(report, lost, core.CauseDown), true
 }
 
-// componentsThatNeedNodes returns those of a job whose loss of a node stops its script.
+// componentsThatNeedNodes returns those of a job that have not ended alone.
 func (r *recollection) componentsThatNeedNodes(job *core.Job, result *wire.KeptResult) []*core.Job {
 	others := componentsIn(result.GetComponents(), job)
 	if len(others) == 0 && job == r.view.Job(job.ID) { // an older agent keeps none
 		others = r.otherComponents(job)
 	}
-	return slices.DeleteFunc(append([]*core.Job{job}, others...), func(component *core.Job) bool {
-		return component.State.Terminal() || component.Spec.On().NoKill
-	})
+	hasEnded := func(component *core.Job) bool { return component.State.Terminal() }
+	return slices.DeleteFunc(append([]*core.Job{job}, others...), hasEnded)
 }
 
 // findLostNode returns a node that has lost its part of a job, or else one that has not returned.
 func (r *recollection) findLostNode(components []*core.Job) (lost, absent string) {
 	for _, component := range components {
 		isSaved := !component.StartedAt.After(r.rebuild.SavedAt)
-		for _, name := range component.NodeNames() {
+		for _, name := range component.NeededNodes() {
 			returned, hasReturned := r.term.returned.get(name)
 			node := r.view.Node(name)
 			isRegistered := node != nil && node.RegisteredAt.After(r.rebuild.SavedAt) // perhaps with another leader

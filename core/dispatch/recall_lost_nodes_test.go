@@ -183,6 +183,10 @@ func TestOnlyANodeThatAJobNeedsIsBlamed(t *testing.T) {
 	}{
 		"--no-kill":                  {isNoKill: true, want: "3 FAILED node= cause= waived=false"},
 		"a component that has ended": {component: core.JobCancelled, want: "70 FAILED node= cause= waived=false; 71 CANCELLED node= cause= waived=false"},
+		"the first node of a component with --no-kill": {
+			isNoKill: true, component: core.JobRunning,
+			want: "70 NODE_FAIL node=n2 cause=down waived=true; 71 NODE_FAIL node=n2 cause=down waived=true",
+		},
 		"a component that runs": {
 			component: core.JobRunning, want: "70 NODE_FAIL node=n2 cause=down waived=true; 71 NODE_FAIL node=n2 cause=down waived=true",
 		},

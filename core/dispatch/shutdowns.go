@@ -8,14 +8,14 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// blameShutdown makes a node failure of a job that has ended by itself while one of its nodes shuts down. Its script may have
+// blameShutdown makes a node failure of a job that has ended by itself while a node that it needs shuts down. Its script may have
 // seen only that the tasks there were terminated, or that they saved a checkpoint and exited with 0.
 func (s *session) blameShutdown(view *state.View, job *core.Job, report core.JobReport) core.JobReport {
 	endedByItself := report.State == core.JobFailed || report.State == core.JobCompleted
-	if !endedByItself || job.BatchHost() != s.node || job.Spec.On().NoKill {
+	if !endedByItself || job.BatchHost() != s.node {
 		return withFailedNode(report, "", "")
 	}
-	nodes := nodesOfAllComponents(view, job)
+	nodes := neededByAllComponents(view, job)
 	if report.State == core.JobCompleted {
 		nodes = nodes[1:] // its own shim knows whether the script had ended before the signal
 	}
@@ -35,7 +35,7 @@ func believeSrun(view *state.View, job *core.Job, report core.JobReport) core.Jo
 		return withFailedNode(report, "", "")
 	}
 	node := ""
-	if report.Failure != nil && slices.Contains(nodesOfAllComponents(view, job), report.Failure.Node) {
+	if report.Failure != nil && slices.Contains(neededByAllComponents(view, job), report.Failure.Node) {
 		node = report.Failure.Node
 	}
 	report.State = core.JobNodeFail
@@ -46,11 +46,11 @@ func hasHeardOfShutdown(report core.JobReport) bool {
 	return report.State == core.JobFailed && report.Reason == core.ReasonNodeDown
 }
 
-func nodesOfAllComponents(view *state.View, job *core.Job) []string {
-	nodes := job.NodeNames()
+func neededByAllComponents(view *state.View, job *core.Job) []string {
+	nodes := job.NeededNodes()
 	for id := range job.Components() {
 		if component := view.Job(id); component != nil && id != job.ID {
-			nodes = append(nodes, component.NodeNames()...)
+			nodes = append(nodes, component.NeededNodes()...)
 		}
 	}
 	return nodes

@@ -100,3 +100,17 @@ func TestJobThatIsStoppedDoesNotGoOnWithoutItsFailedComponent(t *testing.T) {
 		}
 	})
 }
+
+func TestNoKillDropsNoFirstNodeOfAComponent(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		n1 := r.link("n1", "1")
+		r.link("n2", "2")
+		r.startOnBoth(func(spec *core.JobSpec) { spec.Terms = &core.Terms{NoKill: true} })
+		n1.stepJob(phaseRunning)
+		n1.launched()
+		r.revoke("n2")
+		if lost := n1.stepJob(phaseRunning).GetLost(); len(lost) > 0 {
+			t.Errorf("the manager is told to do without %v", lost)
+		}
+	})
+}

@@ -43,7 +43,7 @@ func (n *stepNodes) lost(view *state.View, job *core.Job) (lost, dropped []*wire
 			}
 			node := &wire.LostNode{Node: on.Node, Reason: why, Healthy: unusable != ""}
 			lost = append(lost, node)
-			isDispensable := node.GetHealthy() || component.Spec.On().NoKill
+			isDispensable := node.GetHealthy() || survivesLoss(component, on.Node)
 			if goesOn && isDispensable {
 				dropped = append(dropped, node)
 			}

@@ -148,13 +148,14 @@ func TestShutdownOfAnotherNodeCompletesNoJob(t *testing.T) {
 func shutDownSecondNode(t *testing.T, withoutController bool) {
 	t.Parallel()
 	c := newCluster(t, 1, "")
-	c.addAgent("n1", 2)
-	second := c.addAgent("n2", 2, `kill_wait = "1m"`)
+	c.addAgent("n1", 3)
+	second := c.addAgent("n2", 3, `kill_wait = "1m"`)
 	writeFile(t, c.dir, "task", `trap 'exit 0' TERM; echo up >> up; while :; do sleep 0.05; done`, 0o644)
 	submit := []string{"sbatch", "--no-requeue", "-o/dev/null", "--wrap"}
 	c.rowel(append(submit, rowel+" run -N1 -n1 -w n2 sh task; echo over >> over", "-N2")...)
 	c.rowel(append(submit, rowel+" run --het-group=1 sh task; echo over >> over", "-w", "n1", ":", "-w", "n2")...)
-	c.awaitFile("up", "up", 2)
+	c.rowel(append(submit, rowel+" run --het-group=1 sh task; echo over >> over", "-k", "-w", "n1", ":", "-k", "-w", "n2")...)
+	c.awaitFile("up", "up", 3)
 
 	controller := c.leader()
 	if withoutController {
@@ -162,11 +163,11 @@ func shutDownSecondNode(t *testing.T, withoutController bool) {
 	}
 	c.rowel("agent", "--shutdown", "--config", filepath.Join(c.dir, "n2.hcl"))
 	if withoutController {
-		c.awaitFile("over", "over", 2)
+		c.awaitFile("over", "over", 3)
 		second.kill()
 		controller.start()
 	}
-	for _, id := range []core.JobID{1, 2} {
+	for _, id := range []core.JobID{1, 2, 4} {
 		if job := c.finish(id, hangTimeout); job.State != core.JobNodeFail || job.Failed().Node != "n2" {
 			t.Errorf("job %d is %s, after a failure of %q", id, job.State, job.Failed().Node)
 		}

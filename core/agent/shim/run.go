@@ -160,9 +160,7 @@ func (j *job) result(status unix.WaitStatus, c command) core.JobReport {
 	j.noteEnd(outOfMemory)
 	lostOutput := j.closeSpoolers() // first: it may find that the job has exceeded max_output
 	report := j.reportOf(status, outOfMemory)
-	if !j.info.Spec.On().NoKill {
-		j.failure.blameNode(&report)
-	}
+	j.failure.blameNode(&report)
 	if lostOutput != nil && report.State == core.JobCompleted { // the pipe hid the write error from the job
 		report.State, report.Reason, report.ExitCode = core.JobFailed, core.ReasonNonZeroExitCode, 1
 	}

@@ -37,7 +37,11 @@ func (m *Manager) noteFailure(s *step, p *wire.StepProgress) {
 // noteFailedNode passes on a node of the step. It ignores any other name.
 func (m *Manager) noteFailedNode(s *step, node string) {
 	onNode := func(part layout.Part) bool { return part.Node == node }
-	if node != "" && m.config.NodeFailed != nil && slices.ContainsFunc(s.parts, onNode) {
+	needsNode := func(c Component) bool { return slices.Contains(c.Job.NeededNodes(), node) }
+	if node == "" || m.config.NodeFailed == nil {
+		return
+	}
+	if slices.ContainsFunc(s.parts, onNode) && slices.ContainsFunc(m.components, needsNode) {
 		m.config.NodeFailed(node)
 	}
 }

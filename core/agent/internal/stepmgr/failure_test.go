@@ -59,3 +59,31 @@ func TestAStepCannotAccuseANodeThatItDoesNotRunOn(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyTheShutdownOfANeededNodeIsPassedOn(t *testing.T) {
+	wantShutdown := func(f *fixture, request *wire.StepRequest, want ...string) {
+		t.Helper()
+		var told []string
+		f.config.NodeFailed = func(node string) { f.locked(func() { told = append(told, node) }) }
+		c := f.srun("a", request)
+		c.last()
+		c.link.Send(&wire.StepBody{Kind: &wire.StepBody_Progress{Progress: &wire.StepProgress{FailedNode: "n1"}}})
+		time.Sleep(time.Second)
+		f.locked(func() {
+			if !slices.Equal(told, want) {
+				t.Errorf("told %q, want %q", told, want)
+			}
+		})
+	}
+	withSecondNode(t, func(f *fixture) { wantShutdown(f, &wire.StepRequest{Overlap: true}, "n1") })
+	withSecondNode(t, func(f *fixture) {
+		f.config.Job.Spec.Terms = &core.Terms{NoKill: true}
+		wantShutdown(f, &wire.StepRequest{Overlap: true})
+	})
+	withComponent(t, func(f *fixture) {
+		for _, component := range f.components {
+			component.Job.Spec.Terms.NoKill = true
+		}
+		wantShutdown(f, inSecond(1), "n1")
+	})
+}

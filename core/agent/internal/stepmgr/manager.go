@@ -43,7 +43,7 @@ type Config struct {
 	// StepFailed is called after Failed, or in its place, when a step has its first failed task. It may be nil.
 	StepFailed func()
 
-	// NodeFailed gets a node whose shutdown has ended tasks, by the word of their srun. It may be nil.
+	// NodeFailed gets a node that the job needs, and whose shutdown has ended tasks, by the word of their srun. It may be nil.
 	NodeFailed func(node string)
 }
 
