@@ -52,6 +52,21 @@ func TestOrderToStopForAnotherNodeIsRecalled(t *testing.T) {
 	})
 }
 
+func TestCancellationOfAScriptElsewhereIsRecalled(t *testing.T) {
+	t.Parallel()
+	n, s := connected(t)
+	job := testJob(t, 1)
+	s.launch(job, script("echo $$ >pid; exec sleep 300"))
+	pidIn(t, job.Spec.WorkDir+"/pid")
+	order := &wire.Terminate{Job: 1, Attempt: 1, ScriptCancelledBy: "ann"}
+	s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Terminate{Terminate: order}})
+	s.report()
+	within(t, "the order is kept", func() bool {
+		results := n.agent.recalled().GetRecalled().GetResults()
+		return len(results) == 1 && results[0].GetCancellation().GetScriptCancelledBy() == "ann"
+	})
+}
+
 func TestLeadersNodeRecallsItsComponentsAndItsSuspension(t *testing.T) {
 	t.Parallel()
 	n, s := connected(t)

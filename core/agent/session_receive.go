@@ -136,7 +136,9 @@ func (a *Agent) terminate(order *wire.Terminate) {
 	}
 	cause := order.GetCause()
 	mayRunAgain := order.GetFailure() != nil || cause == wire.KillCause_KILL_CAUSE_PREEMPTION || cause == wire.KillCause_KILL_CAUSE_REQUEUE
-	if (j != nil && mayRunAgain) || order.GetCancelledBy() != "" { // a cancellation also decides the result of a script that has just exited
+	// A cancellation also decides the result of a script that has just exited, or that runs elsewhere.
+	isCancellation := order.GetCancelledBy() != "" || order.GetScriptCancelledBy() != ""
+	if (j != nil && mayRunAgain) || isCancellation {
 		go a.keepCancellation(order)
 	}
 	if order.GetConfirm() {

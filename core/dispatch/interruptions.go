@@ -17,6 +17,19 @@ func isInterrupted(report core.JobReport) bool {
 	return report.Interrupted && (report.State == core.JobCompleted || report.State == core.JobFailed)
 }
 
+// stopOrder returns the Terminate message for an attempt of a job, which may be nil. It names the user who has cancelled the
+// script, and the node keeps that for a rebuild: the script's own node may never get its order.
+func stopOrder(view *state.View, job *core.Job, run attempt, why string) *wire.ControllerMessage {
+	m := terminate(run, why)
+	if job == nil {
+		return m
+	}
+	if script := managing(view, job); script.Attempt == run.number && script.RequeuedBy == "" {
+		m.GetTerminate().ScriptCancelledBy = script.CancelledBy
+	}
+	return m
+}
+
 // withInterruption completes a Terminate message for a node without the job's script. If neither that script nor a user has
 // ended the job, the node keeps the order for a rebuild, since the script's node may never get its own.
 func withInterruption(job *core.Job, m *wire.ControllerMessage) *wire.ControllerMessage {

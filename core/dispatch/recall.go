@@ -161,16 +161,20 @@ func (r *recollection) running(id core.JobID, number uint32) *core.Job {
 }
 
 // wasRequeuedFromHere reports whether a job waits to repeat an attempt that ran on this node, which had been marked down.
+// An end from before the save is one that the state knows, and a user has requeued the job since.
 func (r *recollection) wasRequeuedFromHere(report core.JobReport) bool {
 	job := r.view.Job(report.Job)
 	if job == nil || job.State != core.JobPending || job.Attempt != report.Attempt {
+		return false
+	}
+	if !report.EndedAt.After(r.rebuild.SavedAt) {
 		return false
 	}
 	nodes, _ := core.ExpandHosts(job.Paused().EarlierNodes) // the state has folded them
 	return slices.Contains(nodes, r.node)
 }
 
-// addCancellation cancels a pending job. A heterogeneous one cannot start without one of its components.
+// addCancellation cancels a job with all its components. A pending one could not start without one of them.
 func (r *recollection) addCancellation(job *core.Job, by string) {
 	selection := core.SelectionOf(job)
 	if leader := job.HetLeader(); leader != 0 {

@@ -145,3 +145,116 @@ func TestLaterAttemptThatStillObeysItsCancellationDoesNotRunAgain(t *testing.T) 
 		}
 	}
 }
+
+func TestCancellationThatOnlyAnotherNodeHasGotStopsTheScript(t *testing.T) {
+	for shape := range 8 {
+		isHeterogeneous, hasObeyed, isScriptLost := shape&1 != 0, shape&2 != 0, shape&4 != 0
+		inRoom(t, func(t *testing.T, lost *room) {
+			r := rebuildWithShape(lost, isHeterogeneous, true)
+			defer r.stop()
+			order := &wire.Terminate{Job: uint64(savedLeader), Attempt: 1, ScriptCancelledBy: "ann"}
+			if isHeterogeneous {
+				order.Job, order.CancelledBy = uint64(savedWorker), "ann"
+			}
+			answer := &wire.Recalled{Cancellations: []*wire.Terminate{order}}
+			if hasObeyed {
+				answer = r.cancelledAfter(core.JobID(order.GetJob()), time.Minute, nil)
+				answer.Results[0].Cancellation = order
+			}
+			r.returnAfter(0, "first/spool", answer, core.JobID(order.GetJob()))()
+			if isScriptLost {
+				r.markDown("n1")
+			} else {
+				r.apply(core.ReportJobs{Reports: []core.JobReport{{Job: savedLeader, Attempt: 1, State: core.JobCompleted}}})
+			}
+			job := r.job(savedLeader)
+			if job.State != core.JobCancelled || job.CancelledBy != "ann" {
+				t.Errorf("shape %d: the job is %s, and cancelled by %q", shape, job.State, job.CancelledBy)
+			}
+			if isScriptLost && job.EndedAt.After(r.View().Rebuild().SavedAt) {
+				t.Errorf("shape %d: the job is billed for the outage", shape)
+			}
+		})
+	}
+}
+
+func TestNodeCancelsNoAttemptThatItHasNoPartOf(t *testing.T) {
+	const saved core.JobID = 4
+	for name, test := range map[string]struct {
+		nodes   []string
+		attempt uint32
+	}{
+		"another attempt": {nodes: []string{"n1", "n2"}, attempt: 7},
+		"other nodes":     {nodes: []string{"n1"}, attempt: 1},
+	} {
+		inRoom(t, func(t *testing.T, lost *room) {
+			r := rebuildAfter(lost, func() { lost.start(test.nodes...) })
+			defer r.stop()
+			order := &wire.Terminate{Job: uint64(saved), Attempt: test.attempt, ScriptCancelledBy: "ann"}
+			r.recall("n2", &wire.Recalled{Cancellations: []*wire.Terminate{order}})
+			if job := r.job(saved); job.CancelledBy != "" {
+				t.Errorf("%s: the job is cancelled", name)
+			}
+		})
+	}
+}
+
+func TestOtherNodesLearnWhetherTheScriptIsCancelled(t *testing.T) {
+	const leader, worker core.JobID = 1, 2
+	for name, test := range map[string]struct {
+		cancel func(*room)
+		want   string
+	}{
+		"the whole job": {want: "ada", cancel: func(r *room) {
+			r.apply(core.CancelJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: leader}}}, By: "ada"})
+		}},
+		"the leader, whose node is then down": {want: "ada", cancel: func(r *room) {
+			r.apply(core.CancelJobs{JobSelection: core.SelectionOf(r.job(leader)), By: "ada"})
+			r.markDown("n1")
+		}},
+		"the component alone": {cancel: func(r *room) { r.cancel(worker) }},
+	} {
+		inRoom(t, func(t *testing.T, r *room) {
+			r.node("n1")
+			r.node("n2")
+			r.startOnBoth()
+			n2 := r.connect("n2", "b", running(worker)...)
+			test.cancel(r)
+			if order := n2.next().GetTerminate(); order == nil || order.GetScriptCancelledBy() != test.want {
+				t.Errorf("%s: the order is %v", name, order)
+			}
+		})
+	}
+	inRoom(t, func(t *testing.T, r *room) {
+		r.node("n1")
+		r.node("n2")
+		id := r.start("n1", "n2")
+		n2 := r.connect("n2", "b", running(id)...)
+		r.cancel(id)
+		if order := n2.next().GetTerminate(); order.GetScriptCancelledBy() != "ada" {
+			t.Errorf("an ordinary job: the order is %v", order)
+		}
+	})
+}
+
+func TestCancellationFromBeforeTheSaveSparesAJobThatWasRequeuedSince(t *testing.T) {
+	const saved core.JobID = 4
+	inRoom(t, func(t *testing.T, lost *room) {
+		r := rebuildAfter(lost, func() {
+			lost.submitWith(func(s *core.Submission) { s.Spec.Requeue = true }, 1)
+			lost.apply(core.ApplyPlan{Plan: core.Plan{Policy: "test@1", Starts: []core.Start{{Job: saved, Nodes: []string{"n1"}}}}})
+			lost.cancel(saved)
+			lost.apply(core.ReportJobs{Reports: []core.JobReport{{Job: saved, Attempt: 1, State: core.JobCancelled}}})
+			lost.skipped = time.Hour
+			lost.apply(core.RequeueJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: saved}}}, By: "ann", Finished: true})
+		})
+		defer r.stop()
+		if got := r.job(saved).State; got != core.JobPending {
+			t.Fatalf("the saved job is %s", got)
+		}
+		r.recall("n1", r.cancelledAfter(saved, -time.Hour, nil))
+		if got := r.job(saved).State; got != core.JobPending {
+			t.Errorf("the job is %s", got)
+		}
+	})
+}

@@ -90,7 +90,14 @@ func (r *recollection) addStopOfScript(order *wire.Terminate) {
 // on as if those had finished. If it has a result after all, that is final.
 func (r *recollection) addStopOfTasks(order *wire.Terminate) {
 	job, failed := r.undisturbed(order), order.GetFailure()
-	if job == nil || failed == nil || r.hasScript(job) || !holdsNode(job, r.node) {
+	if job == nil || r.hasScript(job) || !holdsNode(job, r.node) {
+		return
+	}
+	if by := order.GetScriptCancelledBy(); by != "" {
+		r.addCancellation(job, cut(by, core.MaxNameBytes))
+		return
+	}
+	if failed == nil {
 		return
 	}
 	report := core.JobReport{

@@ -118,7 +118,7 @@ func (r *router) reconcileSession(join joinRequest) {
 			continue
 		}
 		if job == nil || !job.State.Allocated() || job.Attempt != run.number || job.BatchHost() != s.node {
-			s.push(withCause(job, terminate(run, "the controller has no record of this attempt running on this node")))
+			s.push(withCause(job, stopOrder(view, job, run, "the controller has no record of this attempt running on this node")))
 			continue
 		}
 		r.track(s, job, launched)
@@ -142,8 +142,8 @@ func (r *router) reconcileSession(join joinRequest) {
 // syncJob compares one job with what its agent was sent, and sends what is missing.
 func (r *router) syncJob(view *state.View, job *core.Job) {
 	r.term.steps.jobs.observe(view, job)
-	r.forgetEnded(job)
-	r.term.steps.settle(job)
+	r.forgetEnded(view, job)
+	r.term.steps.settle(view, job)
 	r.term.endings.forget(job)
 	r.term.watchEnd(view, job)
 	r.tellOfComponentEnd(view, job)
@@ -178,7 +178,7 @@ func (r *router) syncJob(view *state.View, job *core.Job) {
 			r.suspend(s, job)
 		}
 	case current == launched && completing:
-		s.push(withCause(job, terminate(attempt{job.ID, job.Attempt}, terminationMessage(job))))
+		s.push(withCause(job, stopOrder(view, job, attempt{job.ID, job.Attempt}, terminationMessage(job))))
 		r.track(s, job, terminating)
 	case current == launched && suspended != s.attempts.entry(job.ID).suspended:
 		r.suspend(s, job)
@@ -187,7 +187,7 @@ func (r *router) syncJob(view *state.View, job *core.Job) {
 
 // forgetEnded stops tracking an attempt that has finished or was requeued. If its agent did not report that end, as
 // after NODE_FAIL, it still runs the attempt and must terminate it.
-func (r *router) forgetEnded(job *core.Job) {
+func (r *router) forgetEnded(view *state.View, job *core.Job) {
 	holder := r.sessionOf[job.ID]
 	if holder == nil {
 		return
@@ -197,7 +197,7 @@ func (r *router) forgetEnded(job *core.Job) {
 		return
 	}
 	if entry.state == launched {
-		holder.push(withCause(job, terminate(attempt{job.ID, entry.attempt}, terminationMessage(job))))
+		holder.push(withCause(job, stopOrder(view, job, attempt{job.ID, entry.attempt}, terminationMessage(job))))
 	}
 	holder.attempts.remove(job.ID)
 	delete(r.sessionOf, job.ID)

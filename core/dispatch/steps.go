@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -189,9 +190,10 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 	} else if host := s.term.session(m.GetNode()); host != nil {
 		s.note(host, job)
 	}
-	if now := s.term.view().Job(job.ID); now != job { // it may have ended before the note: look again
+	latest := s.term.view()
+	if now := latest.Job(job.ID); now != job { // it may have ended before the note: look again
 		if now != nil {
-			s.settle(now)
+			s.settle(latest, now)
 		}
 		return s.deliver(m, uid, from)
 	}
@@ -252,14 +254,14 @@ func (s *steps) keep(host *session, job *core.Job, run attempt) bool {
 }
 
 // settle terminates the hosts of an attempt that has finished or is completing, and suspends those of a suspended job.
-func (s *steps) settle(job *core.Job) {
+func (s *steps) settle(view *state.View, job *core.Job) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for host, known := range s.hosts[job.ID] {
 		suspended := job.State == core.JobSuspended
 		switch {
 		case job.Attempt != known.attempt || !job.State.Allocated() || job.State == core.JobCompleting:
-			order := withInterruption(job, terminate(attempt{job.ID, known.attempt}, terminationMessage(job)))
+			order := withInterruption(job, stopOrder(view, job, attempt{job.ID, known.attempt}, terminationMessage(job)))
 			host.push(s.term.endings.withExit(order))
 			delete(s.hosts[job.ID], host)
 		case suspended != known.suspended:

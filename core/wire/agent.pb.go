@@ -2367,18 +2367,19 @@ func (x *SlurmSettings) GetOneTaskPerCore() bool {
 // Terminates a job: SIGTERM, then SIGKILL after the kill wait, to all its processes. An agent that does not know
 // the job reports nothing.
 type Terminate struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Job           uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Why           string                 `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"`
-	Cause         KillCause              `protobuf:"varint,4,opt,name=cause,proto3,enum=rowel.v1.KillCause" json:"cause,omitempty"`
-	Confirm       bool                   `protobuf:"varint,5,opt,name=confirm,proto3" json:"confirm,omitempty"`                           // list the attempt in JobReports.cleared once nothing of it is left on the node
-	Exit          *JobExit               `protobuf:"bytes,6,opt,name=exit,proto3" json:"exit,omitempty"`                                  // not set: unknown
-	CancelledBy   string                 `protobuf:"bytes,7,opt,name=cancelled_by,json=cancelledBy,proto3" json:"cancelled_by,omitempty"` // the user who has cancelled the job; empty: it may run again
-	Failure       *Failure               `protobuf:"bytes,8,opt,name=failure,proto3" json:"failure,omitempty"`                            // the node whose failure ends the attempt, and its cause; not set: none. Away from the script, empty: unknown
-	IsGrace       bool                   `protobuf:"varint,9,opt,name=is_grace,json=isGrace,proto3" json:"is_grace,omitempty"`            // only from the spool: the attempt has had a SignalJob with begins_grace
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Job               uint64                 `protobuf:"varint,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempt           uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Why               string                 `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"`
+	Cause             KillCause              `protobuf:"varint,4,opt,name=cause,proto3,enum=rowel.v1.KillCause" json:"cause,omitempty"`
+	Confirm           bool                   `protobuf:"varint,5,opt,name=confirm,proto3" json:"confirm,omitempty"`                                                // list the attempt in JobReports.cleared once nothing of it is left on the node
+	Exit              *JobExit               `protobuf:"bytes,6,opt,name=exit,proto3" json:"exit,omitempty"`                                                       // not set: unknown
+	CancelledBy       string                 `protobuf:"bytes,7,opt,name=cancelled_by,json=cancelledBy,proto3" json:"cancelled_by,omitempty"`                      // the user who has cancelled the job; empty: it may run again
+	Failure           *Failure               `protobuf:"bytes,8,opt,name=failure,proto3" json:"failure,omitempty"`                                                 // the node whose failure ends the attempt, and its cause; not set: none. Away from the script, empty: unknown
+	IsGrace           bool                   `protobuf:"varint,9,opt,name=is_grace,json=isGrace,proto3" json:"is_grace,omitempty"`                                 // only from the spool: the attempt has had a SignalJob with begins_grace
+	ScriptCancelledBy string                 `protobuf:"bytes,10,opt,name=script_cancelled_by,json=scriptCancelledBy,proto3" json:"script_cancelled_by,omitempty"` // the user who has cancelled the job, or the leader of a heterogeneous one; for nodes without its script
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Terminate) Reset() {
@@ -2472,6 +2473,13 @@ func (x *Terminate) GetIsGrace() bool {
 		return x.IsGrace
 	}
 	return false
+}
+
+func (x *Terminate) GetScriptCancelledBy() string {
+	if x != nil {
+		return x.ScriptCancelledBy
+	}
+	return ""
 }
 
 // Replace the time limit of a running job. It may be repeated.
@@ -3422,7 +3430,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x10topology_pattern\x18\t \x01(\tR\x0ftopologyPattern\x12;\n" +
 	"\rstep_defaults\x18\n" +
 	" \x01(\v2\x16.rowel.v1.StepDefaultsR\fstepDefaults\x12)\n" +
-	"\x11one_task_per_core\x18\v \x01(\bR\x0eoneTaskPerCore\"\xa0\x02\n" +
+	"\x11one_task_per_core\x18\v \x01(\bR\x0eoneTaskPerCore\"\xd0\x02\n" +
 	"\tTerminate\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x10\n" +
@@ -3432,7 +3440,9 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x04exit\x18\x06 \x01(\v2\x11.rowel.v1.JobExitR\x04exit\x12!\n" +
 	"\fcancelled_by\x18\a \x01(\tR\vcancelledBy\x12+\n" +
 	"\afailure\x18\b \x01(\v2\x11.rowel.v1.FailureR\afailure\x12\x19\n" +
-	"\bis_grace\x18\t \x01(\bR\aisGrace\"w\n" +
+	"\bis_grace\x18\t \x01(\bR\aisGrace\x12.\n" +
+	"\x13script_cancelled_by\x18\n" +
+	" \x01(\tR\x11scriptCancelledBy\"w\n" +
 	"\fSetTimeLimit\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -82,5 +83,39 @@ func TestScriptThatIgnoresItsKilledStepHasNotCompleted(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestCancellationThatMissesTheScriptsNodeStandsAfterARebuild(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	direct, detour := c.replicas[0].api, freePorts(t, 1)[0]
+	cutOff := forwardPort(t, detour, direct)
+	c.replicas[0].api = detour
+	c.addAgent("n1", 8)
+	c.replicas[0].api = direct
+	c.addAgent("n2", 8)
+	const task = ` sh -c 'trap "echo killed >>tasks; exit 9" TERM; echo ran >>tasks; sleep 600 & wait'`
+	wide := c.submitNoted("script", rowel+" srun -N1 -n1 -wn2"+task, "-N2")
+	het := c.submitNoted("script", rowel+" srun --het-group=1"+task, "-wn1", ":", "--mem=10", "-wn2")
+	c.awaitFile("tasks", "ran", 2)
+	backup := filepath.Join(c.dir, "nightly.backup")
+	c.rowel("backup", "save", backup)
+
+	cutOff()
+	c.rowel("scancel", wide, het)
+	c.awaitFile("tasks", "killed", 2)
+	c.loseController()
+	c.rowel("backup", "restore", "--foreign", "--skip-jobs=100", backup)
+	c.rowel("srun", "-wn2", "--mem=10", "--immediate=60", "true") // which follows that node's return
+	forwardPort(t, detour, direct)
+
+	eventually(t, hangTimeout, "the queue is empty", func() bool { return c.rowel("squeue", "-h") == "" })
+	runs := c.finishedRuns()
+	for _, id := range []string{wide, het + "+0", het + "+1"} {
+		if !strings.HasPrefix(runs[id].state, core.JobCancelled.String()) {
+			t.Errorf("job %s is %q", id, runs[id].state)
+		}
 	}
 }
