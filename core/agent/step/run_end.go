@@ -75,6 +75,8 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	switch {
 	case options.KillOnOOM && end.GetOutOfMemory() && !stepOver:
 		r.stop(syscall.SIGKILL, fmt.Sprintf("task %d ran out of memory (--oom-kill-step)", end.GetRank()), nil)
+	case end.GetNodeFailed() && nodeOver && !stepOver:
+		r.stopWithoutNode(from.node)
 	case end.GetTerminated() && !stepOver && r.members[0].job != r.members[len(r.members)-1].job:
 		leader := r.grant.GetContext().GetJob()
 		r.stop(0, fmt.Sprintf("job %d+%d is ending", leader, from.job-leader), nil)
@@ -90,6 +92,16 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	if stepOver {
 		chans.Offer(r.done, nil)
 	}
+}
+
+// stopWithoutNode ends a step whose tasks on a node have ended for its shutdown. With --no-kill, nothing else would.
+func (r *run) stopWithoutNode(node string) {
+	r.mu.Lock()
+	if !r.cancelled {
+		r.state = wire.JobState_JOB_STATE_NODE_FAIL
+	}
+	r.mu.Unlock()
+	r.stop(0, "node "+node+" was shut down", new(core.ExitUnavailable))
 }
 
 // noteInterruption notes a node whose tasks have ended without an order of this srun; the caller holds mu.
