@@ -2,6 +2,7 @@ package dispatch_test
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -19,6 +20,7 @@ const secondOutage = time.Hour
 func (r rebuilt) repeatRestore() rebuilt {
 	r.skipped += secondOutage
 	r.restore()
+	synctest.Wait() // the leader ends all sessions when it notices the restore
 	return r
 }
 
