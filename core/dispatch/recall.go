@@ -313,10 +313,11 @@ func (r *recollection) store(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	commands := r.cancellations
-	for some := range slices.Chunk(r.suspensions, maxBatch) { // before the reports, which close the bills
+	var commands []core.Command
+	for some := range slices.Chunk(r.suspensions, maxBatch) { // first: they apply only to jobs that nothing has stopped
 		commands = append(commands, core.RecoverJobs{Suspensions: some})
 	}
+	commands = append(commands, r.cancellations...)
 	for some := range slices.Chunk(r.reports, maxBatch) {
 		commands = append(commands, core.ReportJobs{Reports: some})
 	}

@@ -21,8 +21,9 @@ const (
 func (r rebuilt) cancelledAfter(id core.JobID, delay time.Duration, last *wire.SuspendJob) *wire.Recalled {
 	end := r.View().Rebuild().SavedAt.Add(delay)
 	report := core.JobReport{Job: id, Attempt: 1, State: core.JobCancelled, EndedAt: end, Ran: end.Sub(r.job(id).StartedAt)}
+	order := &wire.Terminate{Job: uint64(id), Attempt: 1, CancelledBy: "ann"}
 	return &wire.Recalled{Results: []*wire.KeptResult{
-		{Report: wire.FromReport(report), Cancellation: &wire.Terminate{CancelledBy: "ann"}, Suspension: last},
+		{Report: wire.FromReport(report), Cancellation: order, Suspension: last},
 	}}
 }
 
@@ -256,6 +257,24 @@ func TestComponentThatItsNodeLacksWaitsForTheNodeOfItsLeader(t *testing.T) {
 		connect("n1", 1, savedLeader)
 		if got := r.job(savedWorker).State; got != core.JobNodeFail {
 			t.Errorf("after that, it is %s", got)
+		}
+	})
+}
+
+func TestComponentThatWasCancelledAloneDoesNotRunAgain(t *testing.T) {
+	inEitherOrder(t, func(t *testing.T, lost *room, returns func(first, second func())) {
+		r := rebuildAfter(lost, func() { lost.startOnBoth(func(spec *core.JobSpec) { spec.Requeue = true }) })
+		defer r.stop()
+		r.skipped = time.Hour
+		interrupted := core.JobReport{State: core.JobCompleted, Ran: time.Minute, Interrupted: true}
+		ofLeader := r.result(&wire.Job{Id: uint64(savedLeader)}, interrupted)
+		ofWorker := r.cancelledAfter(savedWorker, time.Minute, nil)
+		returns(func() { r.recall("n1", ofLeader, 1) }, func() { r.recall("n2", ofWorker) })
+		if job := r.job(savedWorker); job.State != core.JobCancelled || job.CancelledBy != "ann" {
+			t.Errorf("the component is %s, and cancelled by %q", job.State, job.CancelledBy)
+		}
+		if got := r.job(savedLeader).State; !got.Terminal() {
+			t.Errorf("the leader is %s", got)
 		}
 	})
 }

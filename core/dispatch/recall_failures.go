@@ -63,10 +63,23 @@ func (r *recollection) addStops(recalled *wire.Recalled) {
 	for _, order := range recalled.GetCancellations() {
 		r.addStopOfScript(order)
 		r.addStopOfTasks(order)
+		r.addCancelledComponent(order)
 	}
 	for _, result := range recalled.GetResults() {
 		r.addStopOfTasks(result.GetCancellation())
+		r.addCancelledComponent(result.GetCancellation())
 	}
+}
+
+// addCancelledComponent tells the state who has cancelled a later component. Its report says only CANCELLED, so a node failure
+// would requeue the job with that component. order may be nil.
+func (r *recollection) addCancelledComponent(order *wire.Terminate) {
+	job := r.running(core.JobID(order.GetJob()), order.GetAttempt())
+	if job == nil || r.hasScript(job) || order.GetCancelledBy() == "" {
+		return
+	}
+	by := cut(order.GetCancelledBy(), core.MaxNameBytes)
+	r.cancellations = append(r.cancellations, core.CancelJobs{JobSelection: core.SelectionOf(job), By: by})
 }
 
 // undisturbed returns the job of an order, which may be nil, if the state knows of no reason to end that attempt.
