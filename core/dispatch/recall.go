@@ -34,7 +34,7 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 		return err
 	}
 	r := s.recollect(hello, rebuild)
-	r.noteReturn(answer.GetRecalled().GetResults())
+	t.returned.begin()
 	for _, result := range answer.GetRecalled().GetResults() {
 		r.addResult(result)
 	}
@@ -49,6 +49,7 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 	if err := r.store(ctx); err != nil {
 		return err
 	}
+	r.noteReturn(answer.GetRecalled().GetResults())
 	return r.storeUndecided(ctx)
 }
 
@@ -65,7 +66,7 @@ type recollection struct {
 	suspensions   []core.RecalledSuspension
 	cancellations []core.Command
 
-	undecided []*wire.KeptResult // failures that the loss of another node may have caused
+	undecided []*wire.KeptResult // results that wait for the return of other nodes
 }
 
 func (s *session) recollect(hello *wire.AgentHello, rebuild core.Rebuild) *recollection {
@@ -93,7 +94,7 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 		report = asLostWithTasks(report)
 	}
 	report, isKnown := r.blameLostNode(cmp.Or(launch, saved), report, result)
-	if !isKnown {
+	if !isKnown || r.mayBeCancelled(saved, report, result) {
 		r.undecided = append(r.undecided, result)
 		return
 	}

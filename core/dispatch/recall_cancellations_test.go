@@ -258,3 +258,46 @@ func TestCancellationFromBeforeTheSaveSparesAJobThatWasRequeuedSince(t *testing.
 		}
 	})
 }
+
+func TestSuccessInTheOutageWaitsForACancellationThatAnotherNodeHasGot(t *testing.T) {
+	for name, test := range map[string]struct {
+		isHeterogeneous bool
+		isAcknowledged  bool
+		cancelledBy     string
+		returnsAfter    time.Duration
+
+		want     core.JobState
+		wantWait time.Duration
+	}{
+		"cancelled":     {cancelledBy: "ann", returnsAfter: 8 * time.Second, want: core.JobCancelled, wantWait: 8 * time.Second},
+		"not cancelled": {returnsAfter: 8 * time.Second, want: core.JobCompleted, wantWait: 8 * time.Second},
+		"heterogeneous": {
+			isHeterogeneous: true, cancelledBy: "ann", returnsAfter: 8 * time.Second, want: core.JobCancelled, wantWait: 8 * time.Second,
+		},
+		"the node stays away":         {returnsAfter: time.Hour, want: core.JobCompleted, wantWait: returnTime},
+		"succeeded before the outage": {isAcknowledged: true, returnsAfter: time.Hour, want: core.JobCompleted},
+	} {
+		inRoom(t, func(t *testing.T, lost *room) {
+			r := rebuildWithShape(lost, test.isHeterogeneous, true)
+			defer r.stop()
+			order := &wire.Terminate{Job: uint64(savedLeader), Attempt: 1, ScriptCancelledBy: test.cancelledBy}
+			if test.isHeterogeneous {
+				order.Job = uint64(savedWorker)
+			}
+			ofOtherNode := &wire.Recalled{Cancellations: []*wire.Terminate{order}}
+			defer r.returnAfter(test.returnsAfter, "first/spool", ofOtherNode, core.JobID(order.GetJob()))()
+
+			listed, began := []core.JobID{1}, time.Now()
+			if !test.isAcknowledged {
+				listed = append(listed, savedLeader)
+			}
+			r.recall("n1", r.savedResult(core.JobCompleted), listed...)
+			if waited := time.Since(began).Truncate(time.Second); waited != test.wantWait {
+				t.Errorf("%s: the first node has waited for %s", name, waited)
+			}
+			if got := r.job(savedLeader).State; got != test.want {
+				t.Errorf("%s: the job is %s", name, got)
+			}
+		})
+	}
+}

@@ -14,7 +14,8 @@ import (
 
 // In service, a node's loss is noticed, and any failure of a job that has lost a node is NODE_FAIL. No controller has noticed
 // a loss in the outage before a rebuild. So such a failure is recorded only once the job's other nodes have returned, or
-// their time is over. Until then its first node is not registered, and keeps the result.
+// their time is over. Until then its first node is not registered, and keeps the result. Any other result of a saved attempt
+// waits too, since the lost cluster may have told only those nodes of a cancellation.
 
 const (
 	maxReturnTime = 20 * time.Second // an agent tries the controllers in turn, and one that is off takes it 10 s
@@ -28,7 +29,7 @@ type returnedNode struct {
 	lost        map[attempt]bool // whose processes it has lost in the outage
 }
 
-// returnedNodes holds the nodes that have answered a recall in this term. They may not be registered yet.
+// returnedNodes holds the nodes whose answer to a recall this term has stored. They may not be registered yet.
 type returnedNodes struct {
 	mu     sync.Mutex
 	byName map[string]returnedNode // guarded by mu
@@ -42,12 +43,19 @@ func (n *returnedNodes) get(name string) (returnedNode, bool) {
 	return node, found
 }
 
-func (n *returnedNodes) set(name string, node returnedNode) {
+// begin starts the time in which the nodes may return, unless it has begun.
+func (n *returnedNodes) begin() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.since.IsZero() {
 		n.since = time.Now()
 	}
+}
+
+func (n *returnedNodes) set(name string, node returnedNode) {
+	n.begin()
+	n.mu.Lock()
+	defer n.mu.Unlock()
 	lazymap.Set(&n.byName, name, node)
 }
 
@@ -146,19 +154,37 @@ func (r *recollection) findLostNode(components []*core.Job) (lost, absent string
 	for _, component := range components {
 		isSaved := !component.StartedAt.After(r.rebuild.SavedAt)
 		for _, name := range component.NeededNodes() {
-			returned, hasReturned := r.term.returned.get(name)
-			node := r.view.Node(name)
-			isRegistered := node != nil && node.RegisteredAt.After(r.rebuild.SavedAt) // perhaps with another leader
+			isAbsent := r.isAbsent(name) // first, since the node may return meanwhile
+			returned, _ := r.term.returned.get(name)
 			switch {
 			case name == r.node:
 			case returned.hasNewSpool, returned.hasRebooted && isSaved, returned.lost[attempt{job: component.ID, number: component.Attempt}]:
 				return name, ""
-			case !hasReturned && !isRegistered && absent == "":
+			case isAbsent && absent == "":
 				absent = name
 			}
 		}
 	}
 	return "", absent
+}
+
+// isAbsent reports whether a node other than this one has not returned.
+func (r *recollection) isAbsent(name string) bool {
+	_, hasReturned := r.term.returned.get(name)
+	node := r.view.Node(name)
+	isRegistered := node != nil && node.RegisteredAt.After(r.rebuild.SavedAt) // perhaps with another leader
+	return name != r.node && !hasReturned && !isRegistered
+}
+
+// mayBeCancelled reports whether another node may still bring the cancellation of a saved attempt, which may be nil.
+func (r *recollection) mayBeCancelled(saved *core.Job, report core.JobReport, result *wire.KeptResult) bool {
+	if !isUnstopped(saved) || !r.hasEndedUnseen(saved, report, result) || !r.view.Has(feature.RebuildRecords) {
+		return false
+	}
+	hasAbsentNode := func(component *core.Job) bool {
+		return component.State.Allocated() && slices.ContainsFunc(component.NodeNames(), r.isAbsent)
+	}
+	return slices.ContainsFunc(wholeJob(r.view, saved), hasAbsentNode) && r.term.returned.mayGrow(r.term.config.DownAfter)
 }
 
 // withoutUndecided leaves out the attempts whose results wait for other nodes.
