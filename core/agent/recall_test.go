@@ -4,6 +4,8 @@ import (
 	"syscall"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -39,32 +41,25 @@ func TestCancellationThatFollowsTheExitIsRecalled(t *testing.T) {
 
 func TestOrderToStopForAnotherNodeIsRecalled(t *testing.T) {
 	t.Parallel()
-	n, s := connected(t)
-	job := testJob(t, 1)
-	s.launch(job, script("echo $$ >pid; exec sleep 300"))
-	pidIn(t, job.Spec.WorkDir+"/pid")
-	order := &wire.Terminate{Job: 1, Attempt: 1, Cause: wire.KillCause_KILL_CAUSE_NODE_FAILURE, Failure: &wire.Failure{Node: "n2"}}
-	s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Terminate{Terminate: order}})
-	s.report()
-	within(t, "the order is kept", func() bool {
-		results := n.agent.recalled().GetRecalled().GetResults()
-		return len(results) == 1 && results[0].GetCancellation().GetFailure().GetNode() == "n2"
-	})
-}
-
-func TestCancellationOfAScriptElsewhereIsRecalled(t *testing.T) {
-	t.Parallel()
-	n, s := connected(t)
-	job := testJob(t, 1)
-	s.launch(job, script("echo $$ >pid; exec sleep 300"))
-	pidIn(t, job.Spec.WorkDir+"/pid")
-	order := &wire.Terminate{Job: 1, Attempt: 1, ScriptCancelledBy: "ann"}
-	s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Terminate{Terminate: order}})
-	s.report()
-	within(t, "the order is kept", func() bool {
-		results := n.agent.recalled().GetRecalled().GetResults()
-		return len(results) == 1 && results[0].GetCancellation().GetScriptCancelledBy() == "ann"
-	})
+	for name, order := range map[string]*wire.Terminate{
+		"it has failed":           {Cause: wire.KillCause_KILL_CAUSE_NODE_FAILURE, Failure: &wire.Failure{Node: "n2"}},
+		"its script is cancelled": {ScriptCancelledBy: "ann"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n, s := connected(t)
+			job := testJob(t, 1)
+			s.launch(job, script("echo $$ >pid; exec sleep 300"))
+			pidIn(t, job.Spec.WorkDir+"/pid")
+			order.Job, order.Attempt = 1, 1
+			s.tell(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Terminate{Terminate: order}})
+			s.report()
+			within(t, "the order is kept", func() bool {
+				results := n.agent.recalled().GetRecalled().GetResults()
+				return len(results) == 1 && proto.Equal(results[0].GetCancellation(), order)
+			})
+		})
+	}
 }
 
 func TestLeadersNodeRecallsItsComponentsAndItsSuspension(t *testing.T) {
