@@ -166,6 +166,12 @@ func (o *obstacles) noteShutdown() {
 	o.shutdownAt = time.Now()
 }
 
+func (o *obstacles) isShuttingDown() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.shutsDown()
+}
+
 // shutsDown requires mu.
 func (o *obstacles) shutsDown() bool { return time.Since(o.shutdownAt) < shutdownLife }
 

@@ -67,6 +67,9 @@ func (a *Agent) admitHost(info *core.Job) (run func() *core.JobReport) {
 // it over.
 func (a *Agent) hostOf(j *job, info *core.Job) *core.JobReport {
 	defer a.registry.remove(j)
+	if a.obstacles.isShuttingDown() { // nothing would end its tasks before the mounts are removed
+		return &core.JobReport{State: core.JobNodeFail, Message: "the node is shutting down"}
+	}
 	// Only the shim will write to the spool, and it cannot report that this hangs. Another error recurs there.
 	_ = a.obstacles.useSpool(func() error { return os.Chtimes(a.spool.Dir(), time.Time{}, time.Now()) })
 	if info.Spec.NoRequeue {

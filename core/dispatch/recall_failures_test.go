@@ -189,3 +189,25 @@ func TestNoKillDoesNotCoverTheShutdownOfAComponentsFirstNode(t *testing.T) {
 		})
 	}
 }
+
+func TestAnnouncedShutdownStopsOnlyTheJobsThatNeedTheNode(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		r.connect("n1", "a")
+		n2 := r.connect("n2", "b")
+		want := map[core.JobID]core.JobState{}
+		want[r.start("n1", "n2")] = core.JobCompleting
+		want[r.startWith(noKill, "n1", "n2")] = core.JobRunning
+		want[r.start("n1")] = core.JobRunning
+		want[r.start("n2", "n1")] = core.JobRunning // its own shim ends it
+		n2.repeat(&wire.LaunchObstacles{SpoolHangs: true}, 1)
+		if got := r.job(1).State; got != core.JobRunning {
+			t.Errorf("without a shutdown, the job is %s", got)
+		}
+		n2.repeat(&wire.LaunchObstacles{ShutsDown: true}, 2)
+		for id, state := range want {
+			if got := r.job(id).State; got != state {
+				t.Errorf("job %d is %s, want %s", id, got, state)
+			}
+		}
+	})
+}

@@ -232,6 +232,9 @@ func (s *session) handle(message *wire.AgentMessage) error {
 	case *wire.AgentMessage_Heartbeat:
 		s.term.heartbeats.Heard(s.node, s.agent, vitals(kind.Heartbeat))
 		s.takeObstacles(kind.Heartbeat.GetObstacles())
+		if kind.Heartbeat.GetObstacles().GetShutsDown() {
+			s.stopJobsForShutdown()
+		}
 		if unseen := s.takeSettingsReport(kind.Heartbeat.GetSharedSettings()); unseen != nil {
 			s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_SharedSettings{SharedSettings: unseen}})
 		}

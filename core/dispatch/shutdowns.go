@@ -8,6 +8,21 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
+// stopJobsForShutdown stops the jobs that need this node, and that begin on another. The node itself can end only their tasks,
+// and they may have none there. The next heartbeat repeats it if the queue of reports is full.
+func (s *session) stopJobsForShutdown() {
+	for job := range s.term.view().JobsOn(s.node) {
+		if !isUnstopped(job) || job.BatchHost() == s.node || survivesLoss(job, s.node) {
+			continue
+		}
+		report := core.JobReport{
+			Job: job.ID, Attempt: job.Attempt, State: core.JobNodeFail, Reason: core.ReasonNodeDown, FaultyNode: s.node,
+			Message: s.node + " was shut down while the job ran",
+		}
+		s.term.reports.add(queuedReport{report: report, from: s, kind: jobEnd, more: true}) // the node expects no acknowledgement
+	}
+}
+
 // blameShutdown makes a node failure of a job that has ended by itself while a node that it needs shuts down. Its script may have
 // seen only that the tasks there were terminated, or that they saved a checkpoint and exited with 0.
 func (s *session) blameShutdown(view *state.View, job *core.Job, report core.JobReport) core.JobReport {

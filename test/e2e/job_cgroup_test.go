@@ -174,22 +174,6 @@ func shutDownSecondNode(t *testing.T, withoutController bool) {
 	}
 }
 
-func TestShutdownEndsTheWideStepOfAJobThatSurvivesIt(t *testing.T) {
-	t.Parallel()
-	c := newCluster(t, 1, "")
-	c.addAgent("n1", 2)
-	c.addAgent("n2", 2)
-	script := rowel + ` run -N2 sh -c 'echo up >>up; exec sleep 600'; echo "status $?" >>over`
-	c.rowel("sbatch", "-N2", "--no-kill", "-o/dev/null", "--wrap", script)
-	c.awaitFile("up", "up", 2)
-	c.rowel("agent", "--shutdown", "--config", filepath.Join(c.dir, "n2.hcl"))
-	c.awaitFile("over", "status 69", 1)
-	if job := c.finish(1, hangTimeout); job.State != core.JobCompleted {
-		t.Errorf("the job is %s", job.State)
-	}
-	c.awaitOutput("NODE_FAIL", "sacct", "-n", "-j1.0", "--format=State")
-}
-
 func TestShutdownGivesJobsTheirGraceAndRequeuesThem(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "")

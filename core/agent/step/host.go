@@ -45,6 +45,8 @@ type guest struct {
 	holds   bool      // the job ends with it
 	lostAt  time.Time // since when it seems to be away; zero: it is not
 	doneAt  time.Time // when the caller had heard all; zero: not yet
+
+	knowsOfShutdown bool
 }
 
 // NewHost returns a host that answers over a way. Whoever reads that hands it what comes.
@@ -96,6 +98,7 @@ func (h *Host) tend(now time.Time, stopping bool) (busy bool) {
 		g.link.Tend(now)
 		g.mu.Lock()
 		if stopping && g.crew != nil {
+			g.announceShutdown()
 			g.crew.end()
 		}
 		done := g.started && !g.holds && g.left == 0 && (g.link.Flushed() || stopping && !g.lostAt.IsZero())
@@ -220,6 +223,15 @@ func (h *Host) miss(g *guest, now time.Time, exited bool) {
 			g.crew.end()
 		}
 	}
+}
+
+// announceShutdown tells the caller once, so that the step's other tasks get SIGTERM together with these. It requires mu.
+func (g *guest) announceShutdown() {
+	if !g.nodeFails.Load() || g.left == 0 || g.knowsOfShutdown {
+		return
+	}
+	g.knowsOfShutdown = true
+	g.link.Send(&wire.StepBody{Kind: &wire.StepBody_Progress{Progress: &wire.StepProgress{FailedNode: g.crew.node()}}})
 }
 
 func (g *guest) found() {

@@ -67,7 +67,7 @@ type member struct {
 	worst *wire.TaskEnd // the one with the highest exit code
 	usage *wire.StepUsage
 
-	nodeFailed bool // likewise; a task has ended for its node's shutdown
+	nodeFailed bool // likewise; its tasks end for its node's shutdown
 }
 
 func (m *member) send(body *wire.StepBody) {

@@ -46,6 +46,9 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 		r.launchFailed(end)
 		return
 	}
+	if end.GetNodeFailed() {
+		r.stopForShutdown(from)
+	}
 	r.mu.Lock()
 	if from.left == 0 {
 		r.mu.Unlock()
@@ -54,11 +57,6 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	from.left, r.left = from.left-1, r.left-1
 	r.exited = append(r.exited, end.GetRank())
 	from.usage = cmp.Or(end.GetUsage(), from.usage)
-	if end.GetNodeFailed() && !from.nodeFailed {
-		from.nodeFailed = true
-		r.print("srun: error: %s is shutting down", from.node)
-		r.manager.progress(&wire.StepProgress{FailedNode: from.node})
-	}
 	if end.GetTerminated() {
 		r.noteInterruption(from)
 	}
@@ -75,8 +73,6 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	switch {
 	case options.KillOnOOM && end.GetOutOfMemory() && !stepOver:
 		r.stop(syscall.SIGKILL, fmt.Sprintf("task %d ran out of memory (--oom-kill-step)", end.GetRank()), nil)
-	case end.GetNodeFailed() && nodeOver && !stepOver:
-		r.stopWithoutNode(from.node)
 	case end.GetTerminated() && !stepOver && r.members[0].job != r.members[len(r.members)-1].job:
 		leader := r.grant.GetContext().GetJob()
 		r.stop(0, fmt.Sprintf("job %d+%d is ending", leader, from.job-leader), nil)
@@ -94,14 +90,22 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	}
 }
 
-// stopWithoutNode ends a step whose tasks on a node have ended for its shutdown. With --no-kill, nothing else would.
-func (r *run) stopWithoutNode(node string) {
+// stopForShutdown terminates all tasks of a step when a node that still has some shuts down, so that they can save a checkpoint
+// together. With --no-kill, nothing else would end those on other nodes.
+func (r *run) stopForShutdown(on *member) {
 	r.mu.Lock()
+	if on.nodeFailed || on.left == 0 {
+		r.mu.Unlock()
+		return
+	}
+	on.nodeFailed = true
+	r.manager.progress(&wire.StepProgress{FailedNode: on.node})
+	r.noteInterruption(on)
 	if !r.cancelled {
 		r.state = wire.JobState_JOB_STATE_NODE_FAIL
 	}
 	r.mu.Unlock()
-	r.stop(0, "node "+node+" was shut down", new(core.ExitUnavailable))
+	r.stop(0, on.node+" is shutting down", new(core.ExitUnavailable))
 }
 
 // noteInterruption notes a node whose tasks have ended without an order of this srun; the caller holds mu.
@@ -248,6 +252,10 @@ func (r *run) outputFailed(err error) {
 }
 
 func (r *run) progress(from *member, p *wire.StepProgress) {
+	if p.GetFailedNode() != "" {
+		r.stopForShutdown(from)
+		return
+	}
 	r.mu.Lock()
 	if from.left > 0 {
 		from.usage, r.sampled = p.GetUsage(), true
