@@ -83,7 +83,7 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	report.EndedAt, report.Drain, report.FaultyNode = r.clock.convert(report.EndedAt), "", ""
 	launch, saved := r.laterLaunch(result.GetJob()), r.running(report.Job, report.Attempt)
 	report = r.interpretKept(cmp.Or(launch, saved), r.blameReboot(report), result.GetCancellation())
-	wasInterrupted := isInterrupted(report) && r.view.Has(feature.RebuildRecords)
+	wasInterrupted := isInterrupted(report) && r.view.Has(feature.RebuildRecords) && !r.hasLostOnlyCancelledTasks(saved)
 	report.Interrupted = false
 	isTooLate := r.hasEndedUnseen(launch, report, result) && mayBeCutShort(r.view, launch, report)
 	if isTooLate || (wasInterrupted && launch != nil) {

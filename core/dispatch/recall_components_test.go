@@ -278,3 +278,30 @@ func TestComponentThatWasCancelledAloneDoesNotRunAgain(t *testing.T) {
 		}
 	})
 }
+
+func TestScriptThatHasLostOnlyACancelledComponentKeepsItsResult(t *testing.T) {
+	for name, test := range map[string]struct {
+		cancelledBy  string
+		returnsAfter time.Duration
+		want         core.JobState
+	}{
+		"cancelled":                  {cancelledBy: "ann", returnsAfter: 5 * time.Second, want: core.JobCompleted},
+		"lost for an unknown reason": {returnsAfter: 5 * time.Second, want: core.JobNodeFail},
+		"the node returns too late":  {cancelledBy: "ann", returnsAfter: time.Hour, want: core.JobNodeFail},
+	} {
+		inRoom(t, func(t *testing.T, lost *room) {
+			r := rebuildWithShape(lost, true, false)
+			defer r.stop()
+			ofWorker, runs := &wire.Recalled{}, []core.JobID{savedWorker}
+			if test.cancelledBy != "" {
+				ofWorker, runs = r.cancelledAfter(savedWorker, time.Minute, nil), nil
+			}
+			defer r.returnAfter(test.returnsAfter, "first/spool", ofWorker, runs...)()
+			interrupted := core.JobReport{State: core.JobCompleted, Ran: time.Minute, Interrupted: true}
+			r.recall("n1", r.result(&wire.Job{Id: uint64(savedLeader)}, interrupted), 1, savedLeader)
+			if got := r.job(savedLeader).State; got != test.want {
+				t.Errorf("%s: the leader is %s", name, got)
+			}
+		})
+	}
+}

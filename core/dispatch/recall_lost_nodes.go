@@ -27,6 +27,7 @@ type returnedNode struct {
 	hasNewSpool bool             // so it has lost all jobs
 	hasRebooted bool             // since the save
 	lost        map[attempt]bool // whose processes it has lost in the outage
+	storedAt    uint64           // the index from which a view has its answer
 }
 
 // returnedNodes holds the nodes whose answer to a recall this term has stored. They may not be registered yet.
@@ -76,7 +77,7 @@ func (t *leaderTerm) noteNewSpool(hello *wire.AgentHello) {
 }
 
 func (r *recollection) noteReturn(results []*wire.KeptResult) {
-	var returned returnedNode
+	returned := returnedNode{storedAt: r.term.view().Index()}
 	if saved := r.view.Node(r.node); r.rebuild.Unheard(saved) {
 		returned.hasRebooted = saved.BootID != r.hello.GetNode().GetBootId()
 	}
@@ -168,9 +169,10 @@ func (r *recollection) findLostNode(components []*core.Job) (lost, absent string
 	return "", absent
 }
 
-// isAbsent reports whether a node other than this one has not returned.
+// isAbsent reports whether a node other than this one has not returned, as far as the view shows.
 func (r *recollection) isAbsent(name string) bool {
-	_, hasReturned := r.term.returned.get(name)
+	returned, hasReturned := r.term.returned.get(name)
+	hasReturned = hasReturned && returned.storedAt <= r.view.Index()
 	node := r.view.Node(name)
 	isRegistered := node != nil && node.RegisteredAt.After(r.rebuild.SavedAt) // perhaps with another leader
 	return name != r.node && !hasReturned && !isRegistered
@@ -185,6 +187,21 @@ func (r *recollection) mayBeCancelled(saved *core.Job, report core.JobReport, re
 		return component.State.Allocated() && slices.ContainsFunc(component.NodeNames(), r.isAbsent)
 	}
 	return slices.ContainsFunc(wholeJob(r.view, saved), hasAbsentNode) && r.term.returned.mayGrow(r.term.config.DownAfter)
+}
+
+// hasLostOnlyCancelledTasks reports whether a user's cancellation of a component explains the step that a saved attempt, which
+// may be nil, has lost. The job's other nodes must have returned, with no fault and no order to stop it.
+func (r *recollection) hasLostOnlyCancelledTasks(saved *core.Job) bool {
+	if !isUnstopped(saved) {
+		return false
+	}
+	components := wholeJob(r.view, saved)
+	isCancelled := func(component *core.Job) bool { return component.CancelledBy != "" }
+	if !slices.ContainsFunc(components, isCancelled) {
+		return false
+	}
+	lost, absent := r.findLostNode(slices.DeleteFunc(components, isCancelled))
+	return lost == "" && absent == ""
 }
 
 // withoutUndecided leaves out the attempts whose results wait for other nodes.
