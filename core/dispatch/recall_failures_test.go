@@ -211,3 +211,24 @@ func TestAnnouncedShutdownStopsOnlyTheJobsThatNeedTheNode(t *testing.T) {
 		}
 	})
 }
+
+func TestAnnouncedShutdownStopsAJobInOrder(t *testing.T) {
+	holdsNodes := func(s *core.Submission) { s.Payload = core.Payload{Argv: []string{core.HoldCommand}} }
+	for name, start := range map[string]func(*room) core.JobID{
+		"the first node of a later component": func(r *room) core.JobID { return r.startOnBoth() },
+		"an interactive job":                  func(r *room) core.JobID { return r.startWith(holdsNodes, "n1", "n2") },
+	} {
+		inRoom(t, func(t *testing.T, r *room) {
+			n1, n2 := r.connect("n1", "a"), r.connect("n2", "b")
+			id := start(r)
+			n2.repeat(&wire.LaunchObstacles{ShutsDown: true}, 2)
+			if got := r.job(id).State; got != core.JobCompleting {
+				t.Errorf("%s: while its tasks may save, the job is %s", name, got)
+			}
+			n1.reportAt(time.Now(), core.JobReport{Job: id, State: core.JobCancelled})
+			if job := r.job(id); job.State != core.JobNodeFail || job.Failed().Node != "n2" {
+				t.Errorf("%s: the job is %s, after a failure of %q", name, job.State, job.Failed().Node)
+			}
+		})
+	}
+}

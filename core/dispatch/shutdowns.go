@@ -8,11 +8,18 @@ import (
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// stopJobsForShutdown stops the jobs that need this node, and that begin on another. The node itself can end only their tasks,
-// and they may have none there. The next heartbeat repeats it if the queue of reports is full.
+// stopJobsForShutdown stops the jobs that need this node, and whose script runs on another. The node itself can end only their
+// tasks, and they may have none there. The next heartbeat repeats it if the queue of reports is full.
 func (s *session) stopJobsForShutdown() {
-	for job := range s.term.view().JobsOn(s.node) {
-		if !isUnstopped(job) || job.BatchHost() == s.node || survivesLoss(job, s.node) {
+	view := s.term.view()
+	for job := range view.JobsOn(s.node) {
+		if !isUnstopped(job) || survivesLoss(job, s.node) {
+			continue
+		}
+		if job.BatchHost() == s.node { // a component reports its own end only after its tasks'
+			job = managing(view, job)
+		}
+		if !isUnstopped(job) || job.BatchHost() == s.node {
 			continue
 		}
 		report := core.JobReport{

@@ -11,7 +11,7 @@ import (
 const collectiveCheckpoint = `save() {
 	echo told >>"$1.told"
 	until [ "$(wc -l <"$1.told")" = 2 ]; do sleep 0.05; done
-	echo saved >>saved
+	sleep 1 && echo saved >>saved
 	exit 0
 }
 trap 'save "$1"' TERM
@@ -21,17 +21,23 @@ while [ -e up ]; do sleep 0.05; done`
 func TestShutdownStopsAllTasksOfAStepTogether(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "")
-	c.addAgent("n1", 4, `kill_wait = "1m"`)
-	c.addAgent("n2", 4, `kill_wait = "1m"`)
+	c.addAgent("n1", 5, `kill_wait = "1m"`)
+	c.addAgent("n2", 5, `kill_wait = "1m"`)
 	writeFile(t, c.dir, "task", collectiveCheckpoint, 0o644)
 	const report = `; echo "status $?" >>over`
 	survivor := c.submitNoted("survivor", rowel+" run -N2 sh task survivor"+report, "-N2", "--no-kill")
 	c.submitNoted("wide", rowel+" run -N2 sh task wide", "-N2", "--no-requeue")
 	c.submitNoted("het", rowel+" run --het-group=0,1 sh task het", "--no-requeue", "-wn1", ":", "--mem=10", "-wn2")
-	c.awaitFile("up", "up", 6)
+	const apart = `for part in 0 1; do "$0" run --het-group=$part sh task apart & done; trap : TERM; wait; wait`
+	c.submitNoted("apart", "sh -c '"+apart+"' "+rowel, "--no-requeue", "-wn1", ":", "--mem=10", "-wn2")
+	client, _ := c.startClient("alloc", "salloc", "-N2", "--mem=10", rowel, "srun", "sh", "task", "alloc")
+	c.awaitFile("up", "up", 10)
 
 	c.rowel("agent", "--shutdown", "--config", filepath.Join(c.dir, "n2.hcl"))
-	c.awaitFile("saved", "saved", 6)
+	c.awaitFile("saved", "saved", 10)
+	if err := client.Wait(); err == nil {
+		t.Error("salloc has succeeded")
+	}
 	c.awaitFile("over", "status 69", 1)
 	c.awaitOutput("NODE_FAIL", "sacct", "-n", "-j", survivor+".0", "--format=State")
 	c.awaitOutput("RUNNING", "squeue", "-h", "-j", survivor, "--format=%T")
