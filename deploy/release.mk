@@ -97,7 +97,7 @@ test-systemd: deb ## run the manual's examples with the Debian package and a rea
 
 test-journeys: deb ## the same for long procedures, such as the upgrade from the last release; requires root and the git history
 	slurm=$$(test/install/systemd/testdata/debian.sh slurm) && \
-	$(SYSTEMD_TEST) -run '^TestJourney' -slurm-root "$$slurm" $(NEWEST_DEB) $(TESTFLAGS)
+	$(SYSTEMD_TEST) -timeout 90m -run '^TestJourney' -slurm-root "$$slurm" $(NEWEST_DEB) $(TESTFLAGS)
 
 # The second RPM is for the upgrade.
 test-release: private PACKAGE_VERSION = 999
