@@ -71,11 +71,17 @@ func hasHeardOfShutdown(report core.JobReport) bool {
 func neededByAllComponents(view *state.View, job *core.Job) []string {
 	nodes := job.NeededNodes()
 	for id := range job.Components() {
-		if component := view.Job(id); component != nil && id != job.ID {
+		if component := view.Job(id); component != nil && id != job.ID && !endsAlone(component) {
 			nodes = append(nodes, component.NeededNodes()...)
 		}
 	}
 	return nodes
+}
+
+// endsAlone reports whether a job goes on without a later component, which has ended or is being stopped.
+func endsAlone(component *core.Job) bool {
+	hasTimedOut := component.State == core.JobTimeout || component.Result == core.JobTimeout
+	return hasTimedOut || component.CancelledBy != ""
 }
 
 // withFailedNode replaces the node that a report names. Without a cause, a node failure is that of the reporting node.
