@@ -136,6 +136,10 @@ func (s *steps) pass(m *wire.StepMessage, uid uint32, node string) {
 func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why string) {
 	view := s.term.view()
 	job := view.Job(core.JobID(m.GetJob()))
+	if from == "" && job != nil && !runs(job, m.GetAttempt()) {
+		// Such a caller knows only the leader's ID, and the tasks of a later component may still be saving a checkpoint.
+		job = componentOn(view, job, recipient(view, job, m))
+	}
 	switch {
 	case !runs(job, m.GetAttempt()):
 		return "job " + core.JobID(m.GetJob()).String() + " is no longer running"

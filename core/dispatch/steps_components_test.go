@@ -70,6 +70,34 @@ func TestStepMessagesTakeTheIDOfTheirRecipientsComponent(t *testing.T) {
 	})
 }
 
+func TestOutsideCallerReachesAComponentThatOutlastsItsLeader(t *testing.T) {
+	inRoom(t, func(t *testing.T, r *room) {
+		n1, n2 := r.connect("n1", "a"), r.connect("n2", "b")
+		leader := r.startOnBoth()
+		n1.launched()
+		n2.launched()
+		r.cancel(leader)
+		n1.report(core.JobCancelled, leader)
+		n2.terminated()
+		post := func(uid uint32) {
+			keepalive := &wire.StepMessage{Job: uint64(leader), Attempt: 1, Node: "n2", Caller: "c"}
+			if err := r.PostStep(t.Context(), keepalive, uid); err != nil {
+				t.Fatal(err)
+			}
+		}
+		post(1000)
+		n2.nothing()
+		post(0)
+		if m := n2.passed().GetMessage(); m.GetJob() != uint64(leader+1) {
+			t.Errorf("the message arrives as %v", m)
+		}
+		n2.report(core.JobCancelled, leader+1)
+		n2.acked()
+		post(0)
+		n2.nothing()
+	})
+}
+
 func TestStepManagerIsToldOfAComponentWithAnOlderAgent(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room) {
 		n1 := r.link("n1", "1")

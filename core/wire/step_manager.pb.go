@@ -851,12 +851,13 @@ func (x *StepNode) GetJob() uint64 {
 type StepOrder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Signal        int32                  `protobuf:"varint,1,opt,name=signal,proto3" json:"signal,omitempty"`
-	Terminate     bool                   `protobuf:"varint,2,opt,name=terminate,proto3" json:"terminate,omitempty"`              // SIGTERM once, and SIGKILL after the kill wait
-	Cause         string                 `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`                       // of that, such as "DUE TO TIME LIMIT"; may be empty
-	Attach        string                 `protobuf:"bytes,4,opt,name=attach,proto3" json:"attach,omitempty"`                     // instead of the above: copy the output for this viewer from now on
-	Detach        string                 `protobuf:"bytes,5,opt,name=detach,proto3" json:"detach,omitempty"`                     // stop copying the output for this viewer
-	LostNode      string                 `protobuf:"bytes,6,opt,name=lost_node,json=lostNode,proto3" json:"lost_node,omitempty"` // instead of the above: the step fails, for the reason in cause, if it still has tasks there
-	Job           uint64                 `protobuf:"varint,7,opt,name=job,proto3" json:"job,omitempty"`                          // the signal is only for the tasks in this component; a component sends such an order to the manager
+	Terminate     bool                   `protobuf:"varint,2,opt,name=terminate,proto3" json:"terminate,omitempty"`                        // SIGTERM once, and SIGKILL after the kill wait
+	Cause         string                 `protobuf:"bytes,3,opt,name=cause,proto3" json:"cause,omitempty"`                                 // of that, such as "DUE TO TIME LIMIT"; may be empty
+	Attach        string                 `protobuf:"bytes,4,opt,name=attach,proto3" json:"attach,omitempty"`                               // instead of the above: copy the output for this viewer from now on
+	Detach        string                 `protobuf:"bytes,5,opt,name=detach,proto3" json:"detach,omitempty"`                               // stop copying the output for this viewer
+	LostNode      string                 `protobuf:"bytes,6,opt,name=lost_node,json=lostNode,proto3" json:"lost_node,omitempty"`           // instead of the above: the step fails, for the reason in cause, if it still has tasks there
+	Job           uint64                 `protobuf:"varint,7,opt,name=job,proto3" json:"job,omitempty"`                                    // the signal is only for the tasks in this component; a component sends such an order to the manager
+	NodeFailure   bool                   `protobuf:"varint,8,opt,name=node_failure,json=nodeFailure,proto3" json:"node_failure,omitempty"` // with terminate: the job ends because one of its nodes has failed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -938,6 +939,13 @@ func (x *StepOrder) GetJob() uint64 {
 		return x.Job
 	}
 	return 0
+}
+
+func (x *StepOrder) GetNodeFailure() bool {
+	if x != nil {
+		return x.NodeFailure
+	}
+	return false
 }
 
 // A request to follow a running step. The manager answers with its grant, and later with its result.
@@ -1280,7 +1288,7 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x05share\x18\x03 \x01(\v2\x13.rowel.v1.StepShareR\x05share\x12\"\n" +
 	"\rgpus_per_task\x18\x04 \x01(\rR\vgpusPerTask\x12\x12\n" +
 	"\x04part\x18\x05 \x01(\rR\x04part\x12\x10\n" +
-	"\x03job\x18\x06 \x01(\x04R\x03job\"\xb6\x01\n" +
+	"\x03job\x18\x06 \x01(\x04R\x03job\"\xd9\x01\n" +
 	"\tStepOrder\x12\x16\n" +
 	"\x06signal\x18\x01 \x01(\x05R\x06signal\x12\x1c\n" +
 	"\tterminate\x18\x02 \x01(\bR\tterminate\x12\x14\n" +
@@ -1288,7 +1296,8 @@ const file_core_wire_step_manager_proto_rawDesc = "" +
 	"\x06attach\x18\x04 \x01(\tR\x06attach\x12\x16\n" +
 	"\x06detach\x18\x05 \x01(\tR\x06detach\x12\x1b\n" +
 	"\tlost_node\x18\x06 \x01(\tR\blostNode\x12\x10\n" +
-	"\x03job\x18\a \x01(\x04R\x03job\" \n" +
+	"\x03job\x18\a \x01(\x04R\x03job\x12!\n" +
+	"\fnode_failure\x18\b \x01(\bR\vnodeFailure\" \n" +
 	"\n" +
 	"StepAttach\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\rR\x04step\"\xcd\x02\n" +

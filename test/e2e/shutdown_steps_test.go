@@ -1,10 +1,13 @@
 package e2e
 
 import (
+	"fmt"
+	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // collectiveCheckpoint is a task that saves only once the step's other task has its signal too.
@@ -60,4 +63,72 @@ func TestShutdownSparesNoJobThatHasNoTasksThere(t *testing.T) {
 	writeFile(t, c.dir, "down", "", 0o644)
 	c.awaitFile("over", "status 69", 1)
 	c.awaitFile("over", "shutting down", 1)
+}
+
+// In strict mode srun passes on the 0 of tasks that have handled the signal of a cancellation.
+func TestStepThatANodeFailureEndsIsNoSuccess(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", "slurm {\n strict = true\n}\n", 0o644))
+	c.addAgent("n1", 4)
+	c.addAgent("n2", 4)
+	writeFile(t, c.dir, "task", `trap 'exit 0' TERM; echo up >>up; while [ -e up ]; do sleep 0.05; done`, 0o644)
+	cancelled, id := c.startClient("cancelled", "srun", "-N2", "--mem=10", "sh", "task")
+	c.awaitFile("up", "up", 2)
+	c.rowel("scancel", id.String())
+	if err := cancelled.Wait(); err != nil {
+		t.Errorf("after a cancellation: %v", err)
+	}
+
+	wide, _ := c.startClient("wide", "srun", "-N2", "--mem=10", "sh", "task")
+	elsewhere, _ := c.startClient("elsewhere", "salloc", "-N2", "--mem=10", rowel, "srun", "-N1", "-n1", "-wn1", "sh", "task")
+	c.awaitFile("up", "up", 5)
+	c.rowel("agent", "--shutdown", "--config", filepath.Join(c.dir, "n2.hcl"))
+	if err := wide.Wait(); err == nil {
+		t.Error("srun has succeeded")
+	}
+	if err := elsewhere.Wait(); err == nil {
+		t.Error("the step without tasks on the failed node has succeeded")
+	}
+}
+
+func TestSrunServesAComponentThatOutlastsItsLeader(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 2, `kill_wait = "1m"`)
+	c.addAgent("n2", 2, `kill_wait = "1m"`)
+	// srun asks every 10 s whether its job runs.
+	writeFile(t, c.dir, "task", `trap 'sleep $1; echo saved; exit 0' TERM; echo up >>up; while [ -e up ]; do sleep 0.05; done`, 0o644)
+	client, component := c.startClient("het", "srun", "-o", "out", "--mem=10", "-wn1", "sh", "task", "0", ":", "-wn2", "sh", "task", "20")
+	c.awaitFile("up", "up", 2)
+
+	c.rowel("agent", "--shutdown", "--config", filepath.Join(c.dir, "n1.hcl"))
+	if err := client.Wait(); err == nil {
+		t.Error("srun has succeeded")
+	}
+	c.awaitFile("out", "saved", 2)
+	c.awaitOutput("NODE_FAIL", "sacct", "-nX", "-j", component.String(), "--format=State")
+}
+
+func TestSrunDoesNotCancelAJobThatANodeFailureEnds(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	epilog := writeFile(t, c.dir, "epilog", fmt.Sprintf("#!/bin/sh\nwhile [ -e %s/up ]; do sleep 0.05; done", c.dir), 0o755)
+	c.addAgent("n1", 2)
+	c.addAgent("n2", 2, fmt.Sprintf("}\nhooks {\n  epilog = %q", epilog))
+	client, id := c.startClient("wide", "srun", "-N2", "--mem=10", "sh", "-c", "echo up >>up; exec sleep 600")
+	c.awaitFile("up", "up", 2)
+
+	c.rowel("agent", "--shutdown", "--config", filepath.Join(c.dir, "n1.hcl"))
+	if err := client.Wait(); err == nil {
+		t.Error("srun has succeeded")
+	}
+	if err := os.Remove(filepath.Join(c.dir, "up")); err != nil {
+		t.Fatal(err)
+	}
+	if job := c.finish(id, hangTimeout); job.State != core.JobNodeFail {
+		t.Errorf("the job is %s", job.State)
+	}
 }

@@ -11,7 +11,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/containerlink"
-	"github.com/rowelhq/rowel/core/agent/internal/notice"
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/wire"
@@ -80,7 +79,7 @@ func (j *job) stepProcesses(spareHost bool) spared {
 // fails, it gets SIGPWR instead, so that it knows why before any task ends.
 func (j *job) terminate(why core.JobReport) {
 	if j.steps != nil {
-		j.steps.Stop(why, notice.DueTo(j.cause))
+		j.steps.Stop(why, j.cause)
 	}
 	tellsHost := j.order.GetHost() && why.State == core.JobNodeFail && !j.process.hasExited()
 	if tellsHost {

@@ -2,6 +2,7 @@ package step
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -20,6 +21,8 @@ type holdState struct {
 	links   map[string]*steplink.Link // to every node, by name
 	refused chan string               // the first reason why a node has no host
 	notices chan string
+
+	firstNodeFails atomic.Bool // it shuts down, and ends the job by itself
 }
 
 // NewHold takes hold of a job by the hosts on its nodes, which that starts.
@@ -71,8 +74,12 @@ func (h *Hold) Take(m *wire.StepMessage) {
 		chans.Offer(h.refused, m.GetUndelivered())
 		l.Close()
 	default:
-		if notice := l.Take(m).GetNotice(); notice != "" {
+		body := l.Take(m)
+		if notice := body.GetNotice(); notice != "" {
 			chans.Offer(h.notices, notice)
+		}
+		if l == h.link && body.GetProgress().GetFailedNode() != "" {
+			h.firstNodeFails.Store(true)
 		}
 	}
 }
@@ -81,10 +88,10 @@ func (h *Hold) Take(m *wire.StepMessage) {
 func (h *Hold) Notices() <-chan string { return h.notices }
 
 // End ends the job with an exit code. It reports whether the host has heard of it within the
-// patience; Keep must still run.
+// patience, or ends the job anyway; Keep must still run.
 func (h *Hold) End(code int, patience time.Duration) bool {
 	h.link.Send(&wire.StepBody{Kind: &wire.StepBody_EndHold{EndHold: &wire.EndHold{ExitCode: uint32(code)}}})
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	return h.link.AwaitFlushed(ctx)
+	return h.link.AwaitFlushed(ctx) || h.firstNodeFails.Load()
 }

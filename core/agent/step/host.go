@@ -36,7 +36,8 @@ type Host struct {
 // guest is a caller with its tasks here.
 type guest struct {
 	link      *steplink.Link
-	nodeFails *atomic.Bool // of its host
+	node      string       // of its host
+	nodeFails *atomic.Bool // likewise
 
 	mu      sync.Mutex
 	crew    *crew  // guarded by mu, like all below; nil: none yet, or it holds the job alone
@@ -46,7 +47,7 @@ type guest struct {
 	lostAt  time.Time // since when it seems to be away; zero: it is not
 	doneAt  time.Time // when the caller had heard all; zero: not yet
 
-	knowsOfShutdown bool
+	toldAt time.Time // when it was told of a shutdown; zero: it was not
 }
 
 // NewHost returns a host that answers over a way. Whoever reads that hands it what comes.
@@ -97,8 +98,10 @@ func (h *Host) tend(now time.Time, stopping bool) (busy bool) {
 	for name, g := range guests {
 		g.link.Tend(now)
 		g.mu.Lock()
+		if stopping && (g.crew != nil || g.holds) {
+			g.announceShutdown(now)
+		}
 		if stopping && g.crew != nil {
-			g.announceShutdown()
 			g.crew.end()
 		}
 		done := g.started && !g.holds && g.left == 0 && (g.link.Flushed() || stopping && !g.lostAt.IsZero())
@@ -106,7 +109,8 @@ func (h *Host) tend(now time.Time, stopping bool) (busy bool) {
 			g.doneAt = now
 			g.link.Close()
 		}
-		busy = busy || !done && !g.holds
+		isBeingTold := now.Sub(g.toldAt) < partPatience && !g.link.Flushed()
+		busy = busy || !done && (!g.holds || isBeingTold)
 		forget := done && now.Sub(g.doneAt) > 2*steplink.CallerTimeout
 		g.mu.Unlock()
 		if forget {
@@ -123,7 +127,7 @@ func (h *Host) Take(m *wire.StepMessage) {
 	h.mu.Lock()
 	g := h.guests[m.GetCaller()]
 	if g == nil && m.GetNumber() == 1 && m.GetBody().GetStart() != nil {
-		g = &guest{link: steplink.New(h.way, steplink.Reply(m)), nodeFails: &h.nodeFails}
+		g = &guest{link: steplink.New(h.way, steplink.Reply(m)), node: m.GetNode(), nodeFails: &h.nodeFails}
 		h.guests[m.GetCaller()] = g
 	}
 	h.mu.Unlock()
@@ -225,13 +229,15 @@ func (h *Host) miss(g *guest, now time.Time, exited bool) {
 	}
 }
 
-// announceShutdown tells the caller once, so that the step's other tasks get SIGTERM together with these. It requires mu.
-func (g *guest) announceShutdown() {
-	if !g.nodeFails.Load() || g.left == 0 || g.knowsOfShutdown {
+// announceShutdown tells the caller once, so that the step's other tasks get SIGTERM together with these, and so that the
+// job's holder does not cancel it. It requires mu.
+func (g *guest) announceShutdown(now time.Time) {
+	isDone := g.left == 0 && !g.holds
+	if !g.nodeFails.Load() || isDone || !g.toldAt.IsZero() {
 		return
 	}
-	g.knowsOfShutdown = true
-	g.link.Send(&wire.StepBody{Kind: &wire.StepBody_Progress{Progress: &wire.StepProgress{FailedNode: g.crew.node()}}})
+	g.toldAt = now
+	g.link.Send(&wire.StepBody{Kind: &wire.StepBody_Progress{Progress: &wire.StepProgress{FailedNode: g.node}}})
 }
 
 func (g *guest) found() {

@@ -123,7 +123,7 @@ func (r *run) attend(ctx context.Context) error {
 			case order.GetAttach()+order.GetDetach() != "":
 				r.mirror.follow(order)
 			case order.GetTerminate():
-				r.cancel(syscall.Signal(order.GetSignal()), order.GetCause())
+				r.terminate(order)
 			default:
 				r.signal(syscall.Signal(order.GetSignal()), order.GetJob())
 			}

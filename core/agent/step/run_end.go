@@ -27,6 +27,8 @@ type ending struct {
 
 	interruptedNode string // as in wire.StepResult
 
+	jobHasLostNode bool // and is ending for that, so the step is no success even if its tasks exit with 0
+
 	cancelled bool
 	killAt    time.Time     // when the cancelled tasks get SIGKILL; zero: never
 	state     wire.JobState // if it does not follow from the exit code
@@ -190,6 +192,14 @@ func (r *run) stop(signal syscall.Signal, why string, exitCode *int) {
 	}
 }
 
+// terminate ends the step on the manager's order.
+func (r *run) terminate(order *wire.StepOrder) {
+	r.mu.Lock()
+	r.jobHasLostNode = r.jobHasLostNode || order.GetNodeFailure()
+	r.mu.Unlock()
+	r.cancel(syscall.Signal(order.GetSignal()), order.GetCause())
+}
+
 // killWait returns the time from the tasks' SIGTERM to their SIGKILL.
 func (r *run) killWait() time.Duration {
 	return cmp.Or(time.Duration(r.grant.GetContext().GetKillWaitMilliseconds())*time.Millisecond, defaultKillWait)
@@ -328,6 +338,9 @@ func (r *run) finish(ctx context.Context, err error) (result *wire.StepResult, e
 		r.reportFailures()
 	}
 	result, exitCode = r.resultOf(r.members, err)
+	if r.jobHasLostNode {
+		exitCode = max(exitCode, core.ExitFailure)
+	}
 	result.InterruptedNode = r.interruptedNode
 	for _, members := range r.components() {
 		component, _ := r.resultOf(members, err)

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/internal/notice"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -108,14 +109,16 @@ func (m *Manager) Suspend(suspended bool) {
 	}
 }
 
-// Stop terminates all steps and refuses further ones, because the job ends. cause is for the tasks' output, such as
-// "DUE TO TIME LIMIT", and may be empty.
-func (m *Manager) Stop(why core.JobReport, cause string) {
+// Stop terminates all steps and refuses further ones, because the job ends.
+func (m *Manager) Stop(why core.JobReport, cause wire.KillCause) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.refuseAll(why)
 	for _, s := range m.running {
-		s.stop(core.JobReport{State: core.JobCancelled, Message: why.Message}, &wire.StepOrder{Terminate: true, Cause: cause})
+		order := &wire.StepOrder{
+			Terminate: true, Cause: notice.DueTo(cause), NodeFailure: cause == wire.KillCause_KILL_CAUSE_NODE_FAILURE,
+		}
+		s.stop(core.JobReport{State: core.JobCancelled, Message: why.Message}, order)
 	}
 }
 

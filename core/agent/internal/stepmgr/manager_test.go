@@ -194,7 +194,7 @@ func TestEndOfTheJobEndsItsSteps(t *testing.T) {
 		if !f.Signal(unix.SIGUSR1) || running.last().GetOrder().GetSignal() != int32(unix.SIGUSR1) {
 			t.Error("the signal does not reach the running step")
 		}
-		f.Stop(core.JobReport{State: core.JobCancelled}, "")
+		f.Stop(core.JobReport{State: core.JobCancelled}, wire.KillCause_KILL_CAUSE_UNSPECIFIED)
 		if !running.last().GetOrder().GetTerminate() || waiting.last().GetGrant().GetRefusal() == "" ||
 			f.srun("c", exact(1)).last().GetGrant().GetRefusal() == "" {
 			t.Error("want the running step terminated and the others refused")
