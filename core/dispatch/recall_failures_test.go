@@ -192,25 +192,39 @@ func TestNoKillDoesNotCoverTheShutdownOfAComponentsFirstNode(t *testing.T) {
 
 func TestShutdownSparesAJobWhoseComponentThereEndsAlone(t *testing.T) {
 	const leader, component core.JobID = 1, 2
-	timeout := core.JobReport{Job: component, Attempt: 1, State: core.JobTimeout, Completing: true}
-	for name, end := range map[string]func(*room, *agent){
-		"cancelled": func(r *room, n2 *agent) {
-			r.cancel(component)
-			n2.report(core.JobCancelled, component)
-		},
-		"being cancelled": func(r *room, _ *agent) { r.cancel(component) },
-		"timed out":       func(_ *room, n2 *agent) { n2.report(core.JobTimeout, component) },
-		"in its epilog":   func(r *room, _ *agent) { r.apply(core.ReportJobs{Reports: []core.JobReport{timeout}}) },
+	for name, test := range map[string]struct {
+		isCancelled bool
+		end         core.JobState // that its node has reported; 0: none
+		isInEpilog  bool
+		failsJob    bool
+	}{
+		"cancelled":       {isCancelled: true, end: core.JobCancelled},
+		"being cancelled": {isCancelled: true},
+		"timed out":       {end: core.JobTimeout},
+		"in its epilog":   {end: core.JobTimeout, isInEpilog: true},
+		"shut down":       {end: core.JobNodeFail, failsJob: true},
 	} {
 		for _, result := range []core.JobState{core.JobCompleted, core.JobFailed} {
 			inRoom(t, func(t *testing.T, r *room) {
 				n1, n2 := r.connect("n1", "a"), r.connect("n2", "b")
-				r.startOnBoth()
-				end(r, n2)
-				n2.repeat(&wire.LaunchObstacles{ShutsDown: true}, 2)
+				r.startOnBoth(func(spec *core.JobSpec) { spec.NoRequeue = true })
+				n1.launched()
+				n2.launched()
+				if test.isCancelled {
+					r.cancel(component)
+				}
+				if test.end != 0 {
+					end := core.JobReport{Job: component, Attempt: 1, State: test.end, Completing: test.isInEpilog}
+					r.apply(core.ReportJobs{Reports: []core.JobReport{end}})
+				}
+				n2.repeat(&wire.LaunchObstacles{ShutsDown: true}, 1)
 				n1.reportAt(time.Now(), core.JobReport{Job: leader, State: result})
-				if got := r.job(leader).State; got != result {
-					t.Errorf("%s: the job is %s, want %s", name, got, result)
+				want := result
+				if test.failsJob {
+					want = core.JobNodeFail
+				}
+				if got := r.job(leader).State; got != want {
+					t.Errorf("%s: the job is %s, want %s", name, got, want)
 				}
 			})
 		}
