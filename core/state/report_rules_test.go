@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 )
 
@@ -75,6 +76,22 @@ func TestOnlyAJobThatHasExitedIsCompleting(t *testing.T) {
 	want(t, "the result of a cancelled job", r.View().Job(id).Result, 0)
 }
 
+func TestAllocationThatLosesANodeWaitsForItsFirst(t *testing.T) {
+	r := withNodes(newReplica(t))
+	id := r.allocate(on(2))
+	r.markDown("n2")
+	wantState(r, id, core.JobCompleting)
+	r.tell(id, core.JobReport{State: core.JobCancelled})
+	wantState(r, id, core.JobNodeFail)
+	want(t, "the failed node", r.View().Job(id).Failed().Node, "n2")
+
+	r = withNodes(newReplica(t))
+	id = r.allocate(on(2))
+	r.markDown("n2")
+	r.markDown("n1")
+	wantState(r, id, core.JobNodeFail)
+}
+
 func TestLossOfANodeSparesAJobThatIsDoneThere(t *testing.T) {
 	for name, c := range map[string]struct {
 		prepare func(*replica) core.JobID
@@ -94,6 +111,7 @@ func TestLossOfANodeSparesAJobThatIsDoneThere(t *testing.T) {
 		}, core.JobCompleting},
 	} {
 		r := withNodes(newReplica(t))
+		r.Reach(feature.ReportedLosses - 1) // later, the state does not tell these cases apart
 		id := c.prepare(r)
 		r.markDown("n2")
 		want(t, name, r.View().Job(id).State, c.state)

@@ -49,9 +49,9 @@ func (j *Jobs) failJobs(node string, why core.Message, lost time.Time, spared fu
 }
 
 // AwaitsScript reports whether a job that loses a node other than its first keeps its allocation until the first node
-// has reported. Its script may have succeeded already.
+// has reported. Its script may have succeeded already, and its tasks may be saving a checkpoint while their srun waits.
 func AwaitsScript(job *core.Job, level uint32) bool {
-	return level >= feature.Results && !job.Interactive
+	return level >= feature.ReportedLosses || (level >= feature.Results && !job.Interactive)
 }
 
 // stopScript has the first node end a job that has lost another node, unless the job is ending already.

@@ -88,8 +88,7 @@ func (j *Jobs) requeueAfterScript(job *core.Job, report core.JobReport) bool {
 	}
 	isFinal := job.Spec.NoRequeue || (!report.Unstarted && !job.Spec.Requeue)
 	hasLostNode := report.Reason == core.ReasonNodeDown && !report.Unstarted
-	// An interactive job waits too: at its end its client hangs up, and its tasks may be saving a checkpoint.
-	awaitsFirstNode := j.Has(feature.ReportedLosses) || (isFinal && AwaitsScript(job, j.Level))
+	awaitsFirstNode := AwaitsScript(job, j.Level) && (isFinal || j.Has(feature.ReportedLosses))
 	if hasLostNode && awaitsFirstNode {
 		j.stopScript(job, core.Text(report.Message))
 		return true
