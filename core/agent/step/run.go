@@ -198,14 +198,7 @@ func (r *run) giveUp(m *member, why string) {
 		return
 	}
 	m.link.Close()
-	r.inbox.add(func() {
-		if !chans.Closed(m.over) {
-			r.mu.Lock()
-			r.noteInterruption(m)
-			r.mu.Unlock()
-			chans.Offer(r.done, error(core.Errorf(core.Unavailable, "%s", why)))
-		}
-	})
+	r.inbox.add(func() { r.loseTasks(m, why) })
 }
 
 // hear handles what tasks say. It blocks while their output cannot be written.

@@ -27,7 +27,8 @@ type ending struct {
 
 	interruptedNode string // as in wire.StepResult
 
-	jobHasLostNode bool // and is ending for that, so the step is no success even if its tasks exit with 0
+	jobHasLostNode bool  // and is ending for that, so the step is no success even if its tasks exit with 0
+	loss           error // why tasks were first given up; nil: none were
 
 	cancelled bool
 	killAt    time.Time     // when the cancelled tasks get SIGKILL; zero: never
@@ -62,8 +63,10 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	if end.GetTerminated() {
 		r.noteInterruption(from)
 	}
-	from.worst = worse(from.worst, end)
-	r.noteFailure(from, end)
+	if r.loss == nil { // otherwise that is the step's result, and the cause of this end
+		from.worst = worse(from.worst, end)
+		r.noteFailure(from, end)
+	}
 	r.noteFirstFailure(from, end)
 	stepOver, nodeOver, options := r.left == 0, from.left == 0, from.output.call.options()
 	if options.Wait > 0 && r.firstExit == nil {
@@ -84,11 +87,40 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 		r.stop(0, fmt.Sprintf("task %d failed (--kill-on-bad-exit)", end.GetRank()), nil)
 	}
 	if nodeOver {
-		close(from.over)
-		r.hub.end(from.index)
+		r.endNode(from, stepOver)
 	}
+}
+
+// loseTasks fails a step that still has tasks on a node which it has given up. Its other tasks are terminated, and may save a
+// checkpoint before it ends.
+func (r *run) loseTasks(on *member, why string) {
+	r.mu.Lock()
+	if on.left == 0 {
+		r.mu.Unlock()
+		return
+	}
+	r.noteInterruption(on)
+	if r.loss == nil {
+		r.loss = core.Errorf(core.Unavailable, "%s", why)
+	}
+	r.left -= on.left
+	on.left = 0
+	stepOver := r.left == 0
+	r.mu.Unlock()
+	if !stepOver {
+		r.stop(0, why, nil)
+	}
+	r.endNode(on, stepOver)
+}
+
+// endNode follows the end of a node's last task.
+func (r *run) endNode(m *member, stepOver bool) {
+	close(m.over)
+	r.hub.end(m.index)
 	if stepOver {
-		chans.Offer(r.done, nil)
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		chans.Offer(r.done, r.loss)
 	}
 }
 

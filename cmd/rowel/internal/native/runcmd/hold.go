@@ -71,11 +71,16 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 		}
 		deadline := time.Now().Add(releasePatience)
 		heard := release(ctx, hold, jobCode, exited)
-		terminated := !undisturbed && isTerminated(ctx, client, job.ID, deadline, exited)
-		if !heard && context.Cause(ctx) != errJobFinished {
+		var stopping *core.Job
+		if !undisturbed {
+			stopping = awaitReleased(ctx, client, job.ID, deadline, exited)
+		}
+		hasFinished := context.Cause(ctx) == errJobFinished
+		endsAnyway := hasFinished || (stopping != nil && stopping.RequeuedBy == "")
+		if !heard && !endsAnyway { // a cancellation would replace the cause of its end
 			err = errors.Join(err, cancelJob(client, job.ID))
 		}
-		if terminated || context.Cause(ctx) == errJobFinished {
+		if stopping != nil || context.Cause(ctx) == errJobFinished { // perhaps only since the cancellation
 			code = p.terminatedCode(code, err)
 		}
 		return errors.Join(command.ExitWith(code), err)
@@ -85,25 +90,29 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 // releasePatience is how long a command waits for the end of a job that it has released.
 const releasePatience = 5 * time.Second
 
-// isTerminated waits until the record of a released job shows how it ends: its node may have accepted an exit code just
-// before it was told of a termination. It reports whether the job is still being terminated at the deadline.
-func isTerminated(ctx context.Context, client *api.Client, id core.JobID, deadline time.Time, exited <-chan struct{}) bool {
+// awaitReleased waits until the record of a released job shows how it ends: its node may have accepted an exit code just
+// before it was told of a termination. It returns the job if that is still being terminated at the deadline, or else nil.
+func awaitReleased(ctx context.Context, client *api.Client, id core.JobID, deadline time.Time, exited <-chan struct{}) *core.Job {
 	for ctx.Err() == nil {
 		jobs, _, err := client.Job(ctx, core.JobRef{ID: id}, false)
 		if err != nil || jobs[0].Result != 0 {
 			break
 		}
-		if time.Now().After(deadline) {
-			return jobs[0].State == core.JobCompleting
+		isLate := time.Now().After(deadline)
+		if isLate && jobs[0].State == core.JobCompleting {
+			return jobs[0]
+		}
+		if isLate {
+			break
 		}
 		select {
 		case <-exited:
-			return false
+			return nil
 		case <-ctx.Done():
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
-	return false
+	return nil
 }
 
 // release ends a job with an exit code, and reports whether its first node has heard of that. The node of a job that is

@@ -1,0 +1,54 @@
+package e2e
+
+import (
+	"os/exec"
+	"testing"
+
+	"github.com/rowelhq/rowel/core"
+)
+
+// slowCheckpoint is a task that saves for longer than srun waits for the answer to its release.
+const slowCheckpoint = `trap 'sleep 8; echo saved; exit 0' TERM
+echo up >>up
+while [ -e up ]; do sleep 0.05; done`
+
+func TestTasksOnOtherNodesSaveWhenANodeIsDown(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 5, `kill_wait = "15s"`)
+	c.addAgent("n2", 5, `kill_wait = "15s"`)
+	writeFile(t, c.dir, "task", slowCheckpoint, 0o644)
+	step := func(name string) string { return rowel + " srun -o " + name + ".out --het-group=0,1 sh task" }
+	c.submitNoted("batch", step("batch"), "--no-requeue", "-wn1", ":", "--mem=10", "-wn2")
+	c.submitNoted("survivor", rowel+` srun -N2 sh task >survivor.out; echo "status $?" >>survivor.out`, "-N2", "--no-kill")
+	clients := map[core.JobID]*exec.Cmd{}
+	for name, args := range map[string][]string{
+		"wide": {"srun", "-o", "wide.out", "--mem=10", "-N2", "sh", "task"},
+		"het":  {"srun", "-o", "het.out", "--mem=10", "-wn1", "sh", "task", ":", "-wn2", "sh", "task"},
+		// Its command does not wait for the step.
+		"alloc": {"salloc", "--mem=10", "-wn1", ":", "-wn2", "sh", "-c", step("alloc") + " & " + untilFile("down")},
+	} {
+		client, id := c.startClient(name, args[0], args[1:]...)
+		if name != "wide" {
+			id-- // the leader
+		}
+		clients[id] = client
+	}
+	c.awaitFile("up", "up", 10)
+
+	hangAgent(t, c.agents[1])
+	c.rowel("scontrol", "update", "nodename=n2", "state=down", "reason=test")
+	writeFile(t, c.dir, "down", "", 0o644)
+	for id, client := range clients {
+		if err := client.Wait(); err == nil {
+			t.Errorf("the client of job %d has succeeded", id)
+		}
+		if job := c.finish(id, hangTimeout); job.State != core.JobNodeFail {
+			t.Errorf("job %s is %s", job.Spec.Name, job.State)
+		}
+	}
+	for _, name := range []string{"batch", "wide", "het"} {
+		c.awaitFile(name+".out", "saved", 1)
+	}
+	c.awaitFile("survivor.out", "saved\nstatus 69", 1)
+}
