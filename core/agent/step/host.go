@@ -110,7 +110,8 @@ func (h *Host) tend(now time.Time, stopping bool) (busy bool) {
 			g.link.Close()
 		}
 		isBeingTold := now.Sub(g.toldAt) < partPatience && !g.link.Flushed()
-		busy = busy || !done && (!g.holds || isBeingTold)
+		isAwaited := !done && (!g.holds || isBeingTold)
+		busy = busy || isAwaited
 		forget := done && now.Sub(g.doneAt) > 2*steplink.CallerTimeout
 		g.mu.Unlock()
 		if forget {
