@@ -3,6 +3,7 @@ package e2e
 import (
 	"os/exec"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 )
@@ -51,4 +52,32 @@ func TestTasksOnOtherNodesSaveWhenANodeIsDown(t *testing.T) {
 		c.awaitFile(name+".out", "saved", 1)
 	}
 	c.awaitFile("survivor.out", "saved\nstatus 69", 1)
+}
+
+// The job ends at once, so nothing reads the tasks' output any more.
+func TestTasksOnOtherNodesSaveWhenTheFirstNodeIsDown(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 3, `kill_wait = "1m"`)
+	c.addAgent("n2", 3, `kill_wait = "1m"`)
+	const verboseCheckpoint = `trap 'sleep 1; seq 2000000; echo saved >>saved; exit 0' TERM
+echo up >>up
+while [ -e up ]; do sleep 0.05; done`
+	writeFile(t, c.dir, "task", verboseCheckpoint, 0o644)
+	const step = " srun -N1 -n1 -wn2 sh task"
+	c.submitNoted("batch", rowel+step, "-N2", "--no-requeue")
+	direct, _ := c.startClient("direct", "srun", "--mem=10", "-N2", "sh", "-c", `[ "$SLURM_PROCID" = 0 ] || exec sh task`)
+	shell, _ := c.startClient("shell", "salloc", "--mem=10", "-N2", "sh", "-c", `trap 'kill -HUP $!; exit 1' HUP; `+rowel+step+" & wait; sleep 600 & wait")
+	c.awaitFile("up", "up", 3)
+
+	hangAgent(t, c.agents[0])
+	began := time.Now()
+	c.rowel("scontrol", "update", "nodename=n1", "state=down", "reason=test")
+	if err := shell.Wait(); err == nil || time.Since(began) < 2*time.Second {
+		t.Errorf("salloc has ended after %v, with %v", time.Since(began), err)
+	}
+	if err := direct.Wait(); err == nil {
+		t.Error("srun has succeeded")
+	}
+	c.awaitFile("saved", "saved", 3)
 }

@@ -104,6 +104,10 @@ func (h *Host) tend(now time.Time, stopping bool) (busy bool) {
 		if stopping && g.crew != nil {
 			g.crew.end()
 		}
+		staysAway := !g.lostAt.IsZero() && now.Sub(g.lostAt) >= partPatience
+		if stopping && staysAway {
+			g.link.Close() // tasks that save a checkpoint must not wait for it to read their output
+		}
 		done := g.started && !g.holds && g.left == 0 && (g.link.Flushed() || stopping && !g.lostAt.IsZero())
 		if done && g.doneAt.IsZero() {
 			g.doneAt = now

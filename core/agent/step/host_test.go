@@ -41,3 +41,32 @@ func repeatToAbsentCaller(t *testing.T) {
 		}
 	}
 }
+
+func TestEndingJobDropsOnlyTheOutputOfACallerThatStaysAway(t *testing.T) {
+	for name, test := range map[string]struct {
+		isStopping bool
+		awayFor    time.Duration // 0: it is there
+		wantDrop   bool
+	}{
+		"a running job":     {awayFor: time.Minute / 2},
+		"a slow reader":     {isStopping: true},
+		"a short absence":   {isStopping: true, awayFor: partPatience / 2},
+		"a lasting absence": {isStopping: true, awayFor: partPatience, wantDrop: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			way := new(recordedWay)
+			host := NewHost(way, hclog.NewNullLogger())
+			g := &guest{link: steplink.New(way, &wire.StepMessage{}), started: true, left: 1, nodeFails: &host.nodeFails}
+			defer g.link.Close()
+			host.guests["c"] = g
+			g.tell(&wire.StepBody{Kind: &wire.StepBody_Output{Output: &wire.TaskOutput{}}})
+			if test.awayFor > 0 {
+				host.Take(&wire.StepMessage{Caller: "c", Undelivered: "job 7 is no longer running"})
+			}
+			busy := host.tend(time.Now().Add(test.awayFor), test.isStopping)
+			if dropped := g.link.Flushed(); dropped != test.wantDrop || !busy {
+				t.Errorf("%s: output dropped: %t, the host waits for the task: %t", name, dropped, busy)
+			}
+		})
+	}
+}

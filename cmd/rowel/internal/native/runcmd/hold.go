@@ -52,6 +52,9 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 				close(exited)
 			default:
 				p.reportEnd(ended[0])
+				if hasLostFirstNode(ended[0]) {
+					time.Sleep(stopHeadStart)
+				}
 				cancel(errJobFinished)
 			}
 		}()
@@ -85,6 +88,15 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 		}
 		return errors.Join(command.ExitWith(code), err)
 	})
+}
+
+// stopHeadStart lets the other nodes learn of a job's end before salloc hangs up its command. From then on they refuse the
+// SIGHUP that srun passes on, which would kill tasks that could save a checkpoint.
+const stopHeadStart = 2 * time.Second
+
+// hasLostFirstNode reports whether a job may have ended before its other nodes have stopped their tasks.
+func hasLostFirstNode(job *core.Job) bool {
+	return job.State == core.JobNodeFail && len(job.Placements) > 1 && job.Failed().Node == job.BatchHost()
 }
 
 // releasePatience is how long a command waits for the end of a job that it has released.
