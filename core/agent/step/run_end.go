@@ -107,7 +107,7 @@ func (r *run) loseTasks(on *member, why string) {
 	stepOver := r.left == 0
 	r.mu.Unlock()
 	if !stepOver {
-		r.stop(0, why, nil)
+		r.stop(0, "it cannot go on without node "+on.node, nil) // its error says why
 	}
 	r.endNode(on, stepOver)
 }
