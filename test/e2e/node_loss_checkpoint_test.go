@@ -15,7 +15,7 @@ while [ -e up ]; do sleep 0.05; done`
 
 func TestTasksOnOtherNodesSaveWhenANodeIsDown(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 1, "")
+	c := newCluster(t, 1, "health { down_after = \"15s\" }\n") // the job with --no-kill waits for that
 	c.addAgent("n1", 5, `kill_wait = "15s"`)
 	c.addAgent("n2", 5, `kill_wait = "15s"`)
 	writeFile(t, c.dir, "task", slowCheckpoint, 0o644)
