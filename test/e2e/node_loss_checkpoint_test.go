@@ -9,7 +9,7 @@ import (
 )
 
 // slowCheckpoint is a task that saves for longer than srun waits for the answer to its release.
-const slowCheckpoint = `trap 'sleep 8; echo saved; exit 0' TERM
+const slowCheckpoint = `trap 'touch saving-$SLURM_JOB_ID; sleep 8; echo saved; exit 0' TERM
 echo up >>up
 while [ -e up ]; do sleep 0.05; done`
 
@@ -26,8 +26,8 @@ func TestTasksOnOtherNodesSaveWhenANodeIsDown(t *testing.T) {
 	for name, args := range map[string][]string{
 		"wide": {"srun", "-o", "wide.out", "--mem=10", "-N2", "sh", "task"},
 		"het":  {"srun", "-o", "het.out", "--mem=10", "-wn1", "sh", "task", ":", "-wn2", "sh", "task"},
-		// Its command does not wait for the step.
-		"alloc": {"salloc", "--mem=10", "-wn1", ":", "-wn2", "sh", "-c", step("alloc") + " & " + untilFile("down")},
+		// Its command does not wait for the step. Had it ended before the first node's signal, the job would be COMPLETED.
+		"alloc": {"salloc", "--mem=10", "-wn1", ":", "-wn2", "sh", "-c", step("alloc") + " & " + untilFile("saving-$SLURM_JOB_ID")},
 	} {
 		client, id := c.startClient(name, args[0], args[1:]...)
 		if name != "wide" {
@@ -39,7 +39,6 @@ func TestTasksOnOtherNodesSaveWhenANodeIsDown(t *testing.T) {
 
 	hangAgent(t, c.agents[1])
 	c.rowel("scontrol", "update", "nodename=n2", "state=down", "reason=test")
-	writeFile(t, c.dir, "down", "", 0o644)
 	for id, client := range clients {
 		if err := client.Wait(); err == nil {
 			t.Errorf("the client of job %d has succeeded", id)
