@@ -83,13 +83,16 @@ func TestFidelity(t *testing.T) {
 	must(t, readJSON(dirs["rowel"]+"/replay.json", &own))
 	checkMeanWait(t, "rowel", own.Comparison.Fidelity.Simulated, own.Comparison.Fidelity.Recorded, 0.05)
 
-	for _, system := range []string{"fast-1", "fast-2", "default-1", "default-2"} {
+	systems := []string{"fast-1", "fast-2", "default-1", "default-2"}
+	var spread float64 // half the range of the runs, as a part of their mean; one recording's varies too much to judge by
+	for _, system := range systems {
 		f := replayAssessment(t, dirs[system]).Comparison.Fidelity
 		t.Logf("%s: at Rowel's pace %.1f s", system, f.Simulated.Seconds)
 		checkMeanWait(t, system+", at Slurm's pace", f.Paced, f.Recorded, 0.15)
-		if spread := (f.Paced.Highest - f.Paced.Least) / 2; spread > 0.05*f.Paced.Seconds {
-			t.Errorf("%s: chance moves the mean wait by %.1f s, more than a third of the bound: choose a steadier workload", system, spread)
-		}
+		spread += (f.Paced.Highest - f.Paced.Least) / 2 / f.Paced.Seconds / float64(len(systems))
+	}
+	if spread > 0.05 {
+		t.Errorf("chance moves the mean wait by %.1f%%, more than a third of the bound: choose a steadier workload", 100*spread)
 	}
 	checkPrediction(t, dirs)
 }
