@@ -25,6 +25,7 @@ func Releases() []Version {
 		{"0.4.0", "d0dd5938bf6cbf3c3f2c36b0760fb884247a431a", 6},
 		{"0.5.0", "701d224e5aa350cad16949032e14ef30fd326f17", 7},
 		{"0.6.0", "af56a42239a0a18e8796b96e04a2ddbe54fcfb56", 8},
+		{"0.7.0", "5978dc15ec6c1eb7040cb6577584ba7bcc4720d1", 9},
 	}
 }
 

@@ -104,7 +104,7 @@ const (
 	UpgradedFrom       = 8 // the state knows the level that it was upgraded from, and keeps that release's defaults
 )
 
-// Since release 0.6.0.
+// Release 0.7.0.
 const (
 	ExpiringEnvironments = 9 // no controller keeps a failed job's environment for good
 	Verdicts             = 9 // checks have a severity and a probation, a running job can be blamed on a node, and attempts keep their verdict
