@@ -43,6 +43,12 @@ type JobSpec struct {
 	Origin *Origin `json:"-"` // nil: unknown; read it with From. It is stored from feature level 4
 }
 
+// BelongsTo reports whether the job is of the account with this UID and name. Either alone may have been given to another
+// user since the submission.
+func (s *JobSpec) BelongsTo(uid uint32, user string) bool {
+	return uid == s.UID && (user == s.User || UserNameStem(user) == UserNameStem(s.User))
+}
+
 // DelegatedUID, as the UID of a submission, asks to submit the job for the user that User names. It requires the admin
 // role. The controller replaces it with that user's UID, or with 65534 if the user has no account there.
 const DelegatedUID = 1<<32 - 1
@@ -113,6 +119,9 @@ type Payload struct {
 	Script      []byte   // a batch script with its #! line; empty: Argv is the command
 	Argv        []string // the script's arguments, or a command to run without a shell
 	Environment []string // NAME=value
+
+	// Groups has the GIDs of the user's groups at the submission. The controller sets it, from feature level 10.
+	Groups []uint32
 }
 
 // HoldCommand is the command of an allocation: a job that runs nothing itself, and holds its nodes for steps

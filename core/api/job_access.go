@@ -26,7 +26,7 @@ func (v access) owns(job *core.Job) bool {
 
 // hasSubmitted also compares the name: the history outlasts accounts, and a UID may have been given to another user since.
 func (v access) hasSubmitted(job *core.Job) bool {
-	return v.UID != noID && v.UID == job.Spec.UID && core.UserNameStem(v.User) == core.UserNameStem(job.Spec.User)
+	return v.UID != noID && job.Spec.BelongsTo(v.UID, v.User)
 }
 
 // readsScript reports whether the caller may read a job's script, and with it the command lines of the job and its steps.

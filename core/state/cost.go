@@ -208,7 +208,7 @@ func (v *View) matching(s *core.JobSelection, by string) (refs []core.JobRef, re
 	seen, passes := map[core.JobID]bool{}, queue.Matcher(&s.Filter)
 	for _, phase := range []db.Phase{db.PhasePending, db.PhaseAllocated} {
 		for job := range v.state.Tables.Jobs.In(phase) {
-			if !passes(job) || !queue.Owns(v.state.Rules, s, by, job) {
+			if !passes(job) || !queue.Owns(v.state.Rules, v.state.Level, s, by, job) {
 				continue
 			}
 			if records++; !seen[job.WholeID()] {

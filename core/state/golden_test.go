@@ -17,7 +17,7 @@ var update = flag.Bool("update", false, "write the golden file of the newest for
 // TestSnapshotsReadAsTheyWereFirstWritten restores what each version wrote. A later
 // format gets a file of its own beside these, which must stay readable.
 func TestSnapshotsReadAsTheyWereFirstWritten(t *testing.T) {
-	written := []*replica{busyWithJobs(t), busy(t), restored(t), busyWithHeldJobs(t), busyWithTerms(t), busyWithTokens(t), busyWithPromises(t), atLevel(4, busyWithPluginData(t)), atLevel(5, busyAtLevel5(t)), busyAtLevel6(t), busyAtLevel7(t), busyAtLevel8(t), busyAtLevel9(t)} // by version, from 1
+	written := []*replica{busyWithJobs(t), busy(t), restored(t), busyWithHeldJobs(t), busyWithTerms(t), busyWithTokens(t), busyWithPromises(t), atLevel(4, busyWithPluginData(t)), atLevel(5, busyAtLevel5(t)), busyAtLevel6(t), busyAtLevel7(t), busyAtLevel8(t), busyAtLevel9(t), busyAtLevel10(t)} // by version, from 1
 	if len(written) != snapshots.CurrentVersion {
 		t.Fatalf("there are examples of %d formats, of %d", len(written), snapshots.CurrentVersion)
 	}
@@ -140,5 +140,15 @@ func busyAtLevel9(t *testing.T) *replica {
 	r := atLevel(9, busyAtLevel8(t))
 	all := core.JobSelection{Filter: core.JobFilter{States: []core.JobState{core.JobPending}}}
 	r.apply(core.UpdateJobs{JobSelection: all, Changes: core.JobChanges{Name: new("renamed")}, KeepsLaunchName: true, By: "root"})
+	return r
+}
+
+func busyAtLevel10(t *testing.T) *replica {
+	r := atLevel(10, busyAtLevel9(t))
+	payload := core.Payload{Argv: []string{"id"}, Groups: []uint32{0, 27, 70_000, 1<<32 - 2}}
+	r.apply(core.SubmitJobs{RequestKey: "groups", Jobs: []core.Submission{
+		{Spec: job(func(s *core.JobSpec) { s.Account = "again" }), Payload: payload},
+	}})
+	want(t, "payload", r.View().Payload(r.View().NextJob()-1), &payload)
 	return r
 }

@@ -25,13 +25,13 @@ func (m *model) control(command core.Command) any {
 	}
 	var c controlled
 	for _, ref := range s.Refs {
-		refused, changed := m.controlRef(s, ref, v)
+		refused, changed := m.controlRef(s, by, ref, v)
 		c.Refused = append(c.Refused, refused)
 		c.Changed += changed
 	}
 	if len(s.Refs) == 0 {
 		for _, e := range m.elements {
-			if !e.state.Terminal() && allowed(s, e) && filtered(s, e) && v.may(e) && v.do(e) {
+			if !e.state.Terminal() && allowed(s, by, e) && filtered(s, e) && v.may(e) && v.do(e) {
 				c.Changed++
 			}
 		}
@@ -39,14 +39,14 @@ func (m *model) control(command core.Command) any {
 	return c
 }
 
-func (m *model) controlRef(s core.JobSelection, ref core.JobRef, v verb) (refused bool, changed int) {
+func (m *model) controlRef(s core.JobSelection, by string, ref core.JobRef, v verb) (refused bool, changed int) {
 	named := m.find(func(name elementName, e *modelElement) bool {
 		if ref.Index != nil {
 			return name == elementName{ref.ID, *ref.Index} && e.spec.Array != nil
 		}
 		return name.id == ref.ID || e.record == ref.ID
 	})
-	if len(named) == 0 || !allowed(s, m.elements[named[0]]) {
+	if len(named) == 0 || !allowed(s, by, m.elements[named[0]]) {
 		return true, 0
 	}
 	done := false
@@ -73,8 +73,8 @@ func (m *model) controlRef(s core.JobSelection, ref core.JobRef, v verb) (refuse
 	return refused && !done, changed
 }
 
-func allowed(s core.JobSelection, e *modelElement) bool {
-	return s.Owner == nil || *s.Owner == e.spec.UID
+func allowed(s core.JobSelection, by string, e *modelElement) bool {
+	return s.Owner == nil || (*s.Owner == e.spec.UID && by == e.spec.User)
 }
 
 func filtered(s core.JobSelection, e *modelElement) bool {

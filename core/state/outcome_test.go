@@ -83,7 +83,7 @@ func (r *replica) runAs(changes ...func(*core.JobSpec)) core.JobID {
 func (r *replica) allocate(changes ...func(*core.JobSpec)) core.JobID {
 	r.t.Helper()
 	spec := job(changes...)
-	c := core.SubmitJobs{RequestKey: r.now.String(), Jobs: []core.Submission{{Spec: spec, Payload: lifecycle.HoldPayload()}}}
+	c := core.SubmitJobs{RequestKey: r.now.String(), Jobs: []core.Submission{{Spec: spec, Payload: lifecycle.HoldPayload(nil)}}}
 	return r.mustStart(one[core.Submitted](r, c).Jobs[0], []string{"n1", "n2", "n3"}[:spec.Nodes]...)
 }
 

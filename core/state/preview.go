@@ -93,7 +93,7 @@ func (v *View) PreviewUpdate(c core.UpdateJobs) ([]UpdatePreview, error) {
 func (v *View) previewRef(c *core.UpdateJobs, ref core.JobRef, passes func(*core.Job) bool) UpdatePreview {
 	jobs, err := v.Resolve(ref)
 	if err == nil {
-		err = queue.Owned(v.state.Rules, &c.JobSelection, c.By, jobs[0])
+		err = queue.Owned(v.state.Rules, v.state.Level, &c.JobSelection, c.By, jobs[0])
 	}
 	if err != nil {
 		return UpdatePreview{Ref: ref, Err: err}

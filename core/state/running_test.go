@@ -26,7 +26,7 @@ func TestRunningSelectsJobsWithProcesses(t *testing.T) {
 		"a filter":        {selection: all, jobs: []core.JobID{own, suspended}},
 		"of its owner":    {selection: ownedBy(7, all), jobs: []core.JobID{own}},
 	} {
-		jobs, err := r.View().Running(c.selection, "bob")
+		jobs, err := r.View().Running(c.selection, "ann")
 		want(t, name, ids(jobs), c.jobs)
 		want(t, name, codeOf(err), c.code)
 	}
@@ -88,5 +88,17 @@ func TestControlCommandsCountOnlyWhatTheyChange(t *testing.T) {
 		r.mustStart(elements, "n1")
 		want(t, "a hold of a running element", r.code(hold(these(element(elements, 1)))), code)
 		want(t, "a hold of a requeuing job", r.code(hold(selected(r.jobIn("requeuing")))), code)
+	}
+}
+
+func TestUserWithAReusedUIDControlsNoJobOfTheFormerUser(t *testing.T) {
+	for level, refusal := range map[uint32]core.Code{9: "", 10: "job_of_other_user"} {
+		r := atLevel(level, newReplica(t))
+		of := ownedBy(7, selected(r.submit(job(uid(7)))[0]))
+		hold := func(by string) core.Code {
+			return codeOf(r.apply(core.HoldJobs{JobSelection: of, Hold: core.HeldByUser, By: by})[0].(core.Controlled).Errors[0])
+		}
+		want(t, "another name", hold("bob"), refusal)
+		want(t, "another spelling", hold("Ann@ad.example.org"), "")
 	}
 }

@@ -108,7 +108,7 @@ func (v *View) Running(s core.JobSelection, by string) ([]*core.Job, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := queue.Owned(v.state.Rules, &s, by, jobs[0]); err != nil {
+		if err := queue.Owned(v.state.Rules, v.state.Level, &s, by, jobs[0]); err != nil {
 			return nil, err
 		}
 		some := slices.DeleteFunc(jobs, func(job *core.Job) bool { return !db.HasProcesses(job) })
@@ -119,7 +119,7 @@ func (v *View) Running(s core.JobSelection, by string) ([]*core.Job, error) {
 	}
 	if len(s.Refs) == 0 {
 		for job := range v.Allocated() {
-			if db.HasProcesses(job) && queue.Owned(v.state.Rules, &s, by, job) == nil {
+			if db.HasProcesses(job) && queue.Owned(v.state.Rules, v.state.Level, &s, by, job) == nil {
 				running = append(running, job)
 			}
 		}

@@ -2652,6 +2652,7 @@ func decodePayload(v *core.Payload, m *Payload) {
 	v.Script = m.Script
 	v.Argv = m.Argv
 	v.Environment = m.Environment
+	v.Groups = m.Groups
 }
 
 func decodePlacement(v *core.Placement, m *Placement) {
@@ -5083,6 +5084,7 @@ func encodePayload(m *Payload, v *core.Payload) {
 	m.Script = v.Script
 	m.Argv = v.Argv
 	m.Environment = v.Environment
+	m.Groups = v.Groups
 }
 
 func encodePlacement(m *Placement, v *core.Placement) {

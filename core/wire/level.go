@@ -15,7 +15,7 @@ import (
 // FeatureLevel says which commands this version knows. The first release had level 1. Each
 // release that adds anything to commands or to the specification freezes the list of what they can hold as
 // levels/LEVEL.txt (go test ./core/wire -freeze). The next addition raises the level.
-const FeatureLevel = 9
+const FeatureLevel = 10
 
 //go:embed levels/1.txt
 var level1 string
@@ -41,10 +41,13 @@ var level7 string
 //go:embed levels/8.txt
 var level8 string
 
+//go:embed levels/9.txt
+var level9 string
+
 // released has the schema of each level from 1, without the newest level.
 var released = sync.OnceValue(func() []*schema {
 	var schemas []*schema
-	for i, text := range []string{level1, level2, level3, level4, level5, level6, level7, level8} {
+	for i, text := range []string{level1, level2, level3, level4, level5, level6, level7, level8, level9} {
 		s := parseSchema(text)
 		s.level = i + 1
 		schemas = append(schemas, s)
@@ -118,6 +121,8 @@ var dispensable = map[protoreflect.FullName]bool{
 
 	"rowel.v1.JobReport.failure":        true, // without these two, the first failure is not recorded
 	"rowel.v1.StepRecord.first_failure": true,
+
+	"rowel.v1.Payload.groups": true, // the job gets the groups that its node finds
 
 	"rowel.v1.NodeFault.closed": true, // every fault counts as a broken node
 

@@ -1386,6 +1386,7 @@ type Payload struct {
 	Script        []byte                 `protobuf:"bytes,1,opt,name=script,proto3" json:"script,omitempty"`           // empty: argv is the command
 	Argv          []string               `protobuf:"bytes,2,rep,name=argv,proto3" json:"argv,omitempty"`               // the script's arguments, or the command
 	Environment   []string               `protobuf:"bytes,3,rep,name=environment,proto3" json:"environment,omitempty"` // NAME=value
+	Groups        []uint32               `protobuf:"varint,4,rep,packed,name=groups,proto3" json:"groups,omitempty"`   // the GIDs of the user's groups at the submission; set by the controller
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1437,6 +1438,13 @@ func (x *Payload) GetArgv() []string {
 func (x *Payload) GetEnvironment() []string {
 	if x != nil {
 		return x.Environment
+	}
+	return nil
+}
+
+func (x *Payload) GetGroups() []uint32 {
+	if x != nil {
+		return x.Groups
 	}
 	return nil
 }
@@ -4570,11 +4578,12 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\n" +
 	"dependency\x18\x01 \x01(\v2\x14.rowel.v1.DependencyR\n" +
 	"dependency\x12.\n" +
-	"\x04from\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04from\"W\n" +
+	"\x04from\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04from\"o\n" +
 	"\aPayload\x12\x16\n" +
 	"\x06script\x18\x01 \x01(\fR\x06script\x12\x12\n" +
 	"\x04argv\x18\x02 \x03(\tR\x04argv\x12 \n" +
-	"\venvironment\x18\x03 \x03(\tR\venvironment\"\xdb\x01\n" +
+	"\venvironment\x18\x03 \x03(\tR\venvironment\x12\x16\n" +
+	"\x06groups\x18\x04 \x03(\rR\x06groups\"\xdb\x01\n" +
 	"\tPlacement\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +

@@ -123,3 +123,8 @@ const (
 	WithdrawnEntries     = 9 // core.TableEntry.Withdrawn
 	ReportedLosses       = 9 // the loss or shutdown of a node other than a job's first is NODE_FAIL, and names that node
 )
+
+// Since release 0.7.0.
+const (
+	OwnerNames = 10 // a job's owner has both its UID and its user's name
+)

@@ -1,6 +1,7 @@
 package db
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"unicode/utf8"
@@ -22,6 +23,9 @@ type fieldChecker struct {
 func (c *fieldChecker) check(field int, encoded []byte) (size int, err error) {
 	if field == scriptField {
 		return checkScript(encoded)
+	}
+	if field == groupsField {
+		return 0, checkGroups(encoded)
 	}
 	prefix := delta.CommonPrefix(c.verified, encoded)
 	suffix := delta.CommonSuffix(c.verified[prefix:], encoded[prefix:])
@@ -71,6 +75,19 @@ func checkScript(encoded []byte) (size int, err error) {
 	return len(value), err
 }
 
+func checkGroups(encoded []byte) error {
+	if len(encoded) == 0 {
+		return errMalformedField
+	}
+	value, _, err := firstValue(groupsField, encoded)
+	if err == nil && (len(value) == 0 || !bytes.Equal(encoded[1:], appendGroups(nil, groupsIn(value)))) {
+		return errMalformedField
+	}
+	return err
+}
+
+var errMalformedField = errors.New("a field is malformed")
+
 func checkText(field int, encoded []byte) (value []byte, n int, err error) {
 	if value, n, err = firstValue(field, encoded); err == nil && !utf8.Valid(value) {
 		err = errors.New("an argument or variable is not valid UTF-8")
@@ -82,7 +99,7 @@ func checkText(field int, encoded []byte) (value []byte, n int, err error) {
 func firstValue(field int, encoded []byte) (value []byte, n int, _ error) {
 	value, n = protowire.ConsumeBytes(encoded[1:])
 	if encoded[0] != fieldTag(field) || n != protowire.SizeBytes(len(value)) {
-		return nil, 0, errors.New("a field is malformed")
+		return nil, 0, errMalformedField
 	}
 	return value, 1 + n, nil
 }

@@ -16,6 +16,7 @@ const (
 	scriptField = iota
 	argvField
 	environmentField
+	groupsField // a snapshot has it only if it is not empty
 	payloadFields
 )
 
@@ -46,6 +47,9 @@ func (c *PayloadCodec) Pack(stored *StoredPayload, owner delta.Owner, p *core.Pa
 		if field == scriptField && len(p.Script) > 0 {
 			encoded = protowire.AppendBytes(append(encoded, tag), p.Script)
 		}
+		if field == groupsField && len(p.Groups) > 0 {
+			encoded = appendGroups(append(encoded, tag), p.Groups)
+		}
 		for _, value := range values {
 			encoded = protowire.AppendString(append(encoded, tag), value)
 		}
@@ -53,6 +57,31 @@ func (c *PayloadCodec) Pack(stored *StoredPayload, owner delta.Owner, p *core.Pa
 		stored.fields[field] = c.share(field, c.packer.Pack(owner, encoded[start:]))
 	}
 	stored.bytes, stored.Hash, c.encoded = uint32(p.Size()), c.Hasher.sum(encoded), encoded
+}
+
+// appendGroups appends the value of a packed repeated field.
+func appendGroups(encoded []byte, groups []uint32) []byte {
+	size := 0
+	for _, gid := range groups {
+		size += protowire.SizeVarint(uint64(gid))
+	}
+	encoded = protowire.AppendVarint(encoded, uint64(size))
+	for _, gid := range groups {
+		encoded = protowire.AppendVarint(encoded, uint64(gid))
+	}
+	return encoded
+}
+
+// groupsIn returns the GIDs in the value of a packed repeated field, up to the first malformed one.
+func groupsIn(packed []byte) (groups []uint32) {
+	for len(packed) > 0 {
+		gid, n := protowire.ConsumeVarint(packed)
+		if n < 0 {
+			break
+		}
+		groups, packed = append(groups, uint32(gid)), packed[n:]
+	}
+	return groups
 }
 
 // share returns the last payload's field if it equals text. Texts that are too short for deltas share memory only so.
@@ -69,8 +98,8 @@ func (c *PayloadCodec) Read(stored *StoredPayload, m *wire.StoredPayload, jobs j
 		c.Pack(stored, jobs.PayloadOwner(stored.Job), wire.ToPayload(m.GetPayload()))
 		return nil
 	}
-	if len(m.GetFields()) != payloadFields || m.GetPayload() != nil {
-		return fmt.Errorf("it must have either a whole payload or %d fields", payloadFields)
+	if n := len(m.GetFields()); n < groupsField || n > payloadFields || m.GetPayload() != nil {
+		return fmt.Errorf("it must have either a whole payload or %d fields", groupsField)
 	}
 	encoded := c.encoded[:0]
 	for field, record := range m.GetFields() {
@@ -95,6 +124,9 @@ func (p *StoredPayload) Unpack() *core.Payload {
 	if script := fieldValues(p.fields[scriptField]); script != nil {
 		payload.Script = []byte(script[0])
 	}
+	if packed := fieldValues(p.fields[groupsField]); packed != nil {
+		payload.Groups = groupsIn([]byte(packed[0]))
+	}
 	return payload
 }
 
@@ -117,14 +149,18 @@ type PayloadWriter struct {
 // Message returns the next record, which is valid until the next call.
 func (w *PayloadWriter) Message(p *StoredPayload, owner delta.Owner) *wire.SnapshotRecord {
 	if w.record == nil {
-		fields := [payloadFields]*wire.StoredText{{}, {}, {}}
+		fields := [payloadFields]*wire.StoredText{{}, {}, {}, {}}
 		w.record = &wire.SnapshotRecord{Kind: &wire.SnapshotRecord_Payload{Payload: &wire.StoredPayload{Fields: fields[:]}}}
 	}
 	m := w.record.GetPayload()
 	m.Job, m.Unfinished, m.RetiredUnixNano = uint64(p.Job), p.Unfinished, p.Retired
-	for field, text := range p.fields {
+	m.Fields = m.Fields[:payloadFields]
+	if p.fields[groupsField] == (delta.Text{}) {
+		m.Fields = m.Fields[:groupsField]
+	}
+	for field, out := range m.Fields {
 		owner.Kind = uint8(field)
-		record, out := w.encoder.Encode(owner, text), m.Fields[field]
+		record := w.encoder.Encode(owner, p.fields[field])
 		out.Base, out.Data, out.Shared = record.Base, append(out.Data[:0], record.Data...), record.Shared
 	}
 	return w.record

@@ -12,8 +12,10 @@ import (
 // The components of a heterogeneous job follow their leader: they end when it ends, and are requeued when it is. A
 // component that fails stops the leader. All components are forgotten together, so each finds the others by ID.
 
-// HoldPayload is what every component but the leader runs.
-func HoldPayload() core.Payload { return core.Payload{Argv: []string{core.HoldCommand}} }
+// HoldPayload is what every component but the leader runs, with the leader's groups.
+func HoldPayload(groups []uint32) core.Payload {
+	return core.Payload{Argv: []string{core.HoldCommand}, Groups: groups}
+}
 
 // NoteComponent has SettleComponents look at the job of a record whose state changes.
 func (j *Jobs) NoteComponent(job *core.Job) {

@@ -91,7 +91,11 @@ func (j *Jobs) Revive(job *core.Job, held core.Hold, by string) {
 	j.PutAttempt(ended)
 	payload := j.EditPayload(job.PayloadID())
 	if payload == nil { // that of a component is not kept
-		payload = j.AddPayload(job, new(HoldPayload()))
+		var groups []uint32
+		if leader := j.Payload(job.HetLeader()); leader != nil {
+			groups = leader.Unpack().Groups
+		}
+		payload = j.AddPayload(job, new(HoldPayload(groups)))
 	}
 	payload.Unfinished, payload.Retired = payload.Unfinished+1, 0
 	pause := core.Pause{Backoff: j.backoffAfter(job, job.EndedAt), EarlierNodes: j.earlierNodesAfter(job)}

@@ -62,7 +62,7 @@ func (q *Queue) cancelElements(x *core.ExternalJob, index *uint32, s *core.JobSe
 	if len(indices) == 0 {
 		return 0, nil
 	}
-	if err := Owned(q.Rules, s, by, records[0]); err != nil {
+	if err := Owned(q.Rules, q.Level, s, by, records[0]); err != nil {
 		return 0, err
 	}
 	if !q.ImportLease.Cancels {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
@@ -38,7 +39,7 @@ func (q *Queue) controlJobs(s core.JobSelection, by string, do control) (core.Co
 		q.Flush()
 		for _, phase := range []db.Phase{db.PhasePending, db.PhaseAllocated} {
 			for _, job := range slices.Collect(q.Tables.Jobs.In(phase)) {
-				if q.Step(); Owns(q.Rules, &s, by, job) && passes(job) && do.refuse(job) == nil {
+				if q.Step(); Owns(q.Rules, q.Level, &s, by, job) && passes(job) && do.refuse(job) == nil {
 					controlled.Changed += do.to(job)
 				}
 			}
@@ -65,7 +66,7 @@ func (q *Queue) controlRef(s *core.JobSelection, ref core.JobRef, by string, pas
 	if err != nil {
 		return 0, err
 	}
-	if err := Owned(q.Rules, s, by, jobs[0]); err != nil {
+	if err := Owned(q.Rules, q.Level, s, by, jobs[0]); err != nil {
 		return 0, err
 	}
 	if len(jobs) == 1 && jobs[0].HetLeader() != 0 && do.whole != nil && do.whole(jobs[0]) {
@@ -107,13 +108,16 @@ func (c control) to(job *core.Job) uint32 {
 }
 
 // Owns reports whether the requesting user may change a record.
-func Owns(rules *cluster.Rules, s *core.JobSelection, by string, job *core.Job) bool {
-	return s.Owner == nil || *s.Owner == job.Spec.UID || rules.Coordinates(by, job.Spec.Account)
+func Owns(rules *cluster.Rules, level uint32, s *core.JobSelection, by string, job *core.Job) bool {
+	if s.Owner == nil || job.Spec.BelongsTo(*s.Owner, by) {
+		return true
+	}
+	return (level < feature.OwnerNames && *s.Owner == job.Spec.UID) || rules.Coordinates(by, job.Spec.Account)
 }
 
 // Owned returns why the record may not be changed by the requesting user, or nil.
-func Owned(rules *cluster.Rules, s *core.JobSelection, by string, job *core.Job) error {
-	if Owns(rules, s, by, job) {
+func Owned(rules *cluster.Rules, level uint32, s *core.JobSelection, by string, job *core.Job) error {
+	if Owns(rules, level, s, by, job) {
 		return nil
 	}
 	whose := job.Spec.User

@@ -152,7 +152,7 @@ func completeComponents(submissions []core.Submission) {
 		leader, origin := &submissions[i-int(terms.HetOffset)].Spec, s.Spec.From()
 		origin.Attached = false // the client attends the leader
 		origin.Omitted = origin.Omitted&^core.OmittedRequeue | leader.From().Omitted&core.OmittedRequeue
-		s.Spec.Origin, s.Payload = &origin, lifecycle.HoldPayload()
+		s.Spec.Origin, s.Payload = &origin, lifecycle.HoldPayload(submissions[i-int(terms.HetOffset)].Payload.Groups)
 		s.Spec.Requeue, s.Spec.NoRequeue, terms.MailOn = leader.Requeue, leader.NoRequeue, ""
 	}
 }

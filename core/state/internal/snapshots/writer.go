@@ -29,14 +29,15 @@ import (
 // and the jobs of another batch system. Version 11 added whom a token acts for, released placements
 // and the time of the restored snapshot. Version 12 added job tables, and the level that the cluster was upgraded from.
 // Version 13 added the launch names of jobs, keys of the specification, and the shared settings.
-const CurrentVersion = 13
+// Version 14 added the groups of payloads.
+const CurrentVersion = 14
 
 // versionOfDeltas is the first snapshot version that stores payloads as deltas.
 const versionOfDeltas = 8
 
 // snapshotVersions has the version by feature level, from 1: controllers of the version before can read what
 // is written until all are upgraded.
-var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, 8, 9, 10, 11, 12, CurrentVersion}
+var snapshotVersions = [wire.FeatureLevel]uint32{5, 6, 7, 8, 9, 10, 11, 12, 13, CurrentVersion}
 
 // trailerBytes is the length of the checksum behind the last record: the CRC-64 (ECMA)
 // of every byte before it, big-endian.
