@@ -15,6 +15,7 @@ func (m *Member) newStream() *transport.Stream {
 		Listener:        cfg.Listener,
 		Dial:            cfg.Dial,
 		PeerName:        cfg.PeerName,
+		Authenticate:    cfg.Authenticate,
 		Advertise:       cfg.Advertise,
 		Logger:          failstop.RaftLogger{Logger: cfg.Logger.Named("transport"), Failure: m.server.Failure},
 		Timeout:         cfg.Timing.Transport,

@@ -36,6 +36,9 @@ type Config struct {
 	// PeerName returns the authenticated name of a connection's peer, once both sides have sent data. The default
 	// returns "", for an unauthenticated peer.
 	PeerName func(conn net.Conn) string
+	// Authenticate returns why the other end of a connection is no member's, while that waits for a handshake. It is for
+	// connections that Listener and Dial do not authenticate. The default accepts all.
+	Authenticate func(ctx context.Context, conn net.Conn) error
 
 	Advertise       string   // host:port at which the others reach Listener; default: its address
 	Peers           []string // host:port of the members or the initial servers; may include this one

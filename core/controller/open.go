@@ -127,6 +127,8 @@ func (c *Controller) openMember(context.Context) (err error) {
 		c.peers = newPeers(c.credentials, c.log.Named("raft"))
 		settings.Listener = peerListener{c.listeners.Raft, c.peers, c.credentials.Peers(c.peers.logRefusal)}
 		settings.Dial, settings.PeerName = c.peers.dial, c.peers.name
+	} else if !c.config.Insecure {
+		settings.Authenticate = checkLocalPeer
 	}
 	if c.member, err = consensus.Open(settings, machine{c.store}); err != nil {
 		return cannotOpen(err)

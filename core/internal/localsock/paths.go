@@ -1,4 +1,4 @@
-// Package localsock creates and dials Unix sockets, reads their peer credentials, and says where the API sockets are.
+// Package localsock creates and dials Unix sockets, identifies the peers of local connections, and says where the API sockets are.
 // The paths are portable, because the public client uses them. The rest requires Linux.
 package localsock
 

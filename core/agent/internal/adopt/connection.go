@@ -1,8 +1,6 @@
 package adopt
 
 import (
-	"encoding/binary"
-	"fmt"
 	"net/netip"
 	"os"
 	"slices"
@@ -10,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
+	"github.com/rowelhq/rowel/core/internal/localsock"
 )
 
 // tcpSocket names a socket as a table in /proc/net does.
@@ -31,10 +30,7 @@ func clientSocket(connection string) (socket tcpSocket, valid bool) {
 		if address = address.Unmap(); address.Is6() {
 			socket.table = "/proc/net/tcp6"
 		}
-		for word := range slices.Chunk(address.AsSlice(), 4) {
-			socket.endpoints += fmt.Sprintf("%08X", binary.NativeEndian.Uint32(word))
-		}
-		socket.endpoints += fmt.Sprintf(":%04X ", port)
+		socket.endpoints += localsock.ListedAddress(netip.AddrPortFrom(address, uint16(port))) + " "
 	}
 	return socket, true
 }

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/rowelhq/rowel/core/agent/pmix"
 	"github.com/rowelhq/rowel/core/internal/environ"
+	"github.com/rowelhq/rowel/core/internal/localsock"
 )
 
 // pmixServer listens for PMIx clients. It starts the helper when the first one connects, so that a step that does not
@@ -85,10 +87,10 @@ func (p *pmixServer) serve() {
 			time.Sleep(10 * time.Millisecond) // out of descriptors
 			continue
 		}
-		switch own, err := ownConnection(conn); {
-		case err != nil:
+		switch uid, err := localsock.TCPPeerUID(s.ctx, conn); {
+		case err != nil && !errors.Is(err, localsock.ErrNoPeer):
 			p.refuse(conn, err)
-		case !own:
+		case uid != os.Geteuid():
 			_ = conn.Close()
 		case s.solo:
 			p.serveSolo(conn)

@@ -196,42 +196,6 @@ func TestPMIxPortIgnoresOtherUsers(t *testing.T) {
 	}
 }
 
-func TestQueryFindsOnlyAnEstablishedSocket(t *testing.T) {
-	listener, err := net.Listen("tcp4", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close()
-	conn, err := net.Dial("tcp4", listener.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	client, server := conn.LocalAddr().(*net.TCPAddr), conn.RemoteAddr().(*net.TCPAddr)
-	if uid, found := querySocketOwner(server, &net.TCPAddr{IP: client.IP, Port: 1}); found {
-		t.Errorf("a listener counts as a connection of user %d", uid)
-	}
-	uid, found := querySocketOwner(client, server)
-	if _, err := os.Stat("/sys/module/tcp_diag"); err == nil && !found || found && uid != os.Geteuid() {
-		t.Errorf("an own connection belongs to user %d, found: %v", uid, found)
-	}
-	_ = conn.Close()
-	if uid, found := querySocketOwner(client, server); found {
-		t.Errorf("a closed connection belongs to user %d", uid)
-	}
-}
-
-func FuzzSocketOwner(f *testing.F) {
-	local, remote := &net.TCPAddr{IP: net.IPv4(1, 0, 0, 1), Port: 16}, &net.TCPAddr{IP: net.IPv4(1, 0, 0, 1), Port: 32}
-	f.Add("0: 01000001:0010 01000001:0020 01 00000000:00000000 00:00000000 00000000  1000  0 4711")
-	f.Add("0: 01000001:0010 01000001:0020 06 00000000:00000000 03:00000F00 00000000     0  0 0")
-	f.Fuzz(func(t *testing.T, table string) {
-		uid, _ := socketOwner(strings.NewReader(table), local, remote)
-		if uid != -1 && !slices.Contains(strings.Fields(table), "01") {
-			t.Fatalf("user %d owns a socket that is not established", uid)
-		}
-	})
-}
-
 func TestInheritedVariablesAreRemoved(t *testing.T) {
 	c := newCluster(t, Step{Type: Auto, Ranks: [][]uint32{{0, 1}, {2}}})
 	variables, fd3, _ := c.server(0).Task(0)

@@ -91,6 +91,10 @@ func (s *Stream) handshake(address string, p Purpose, h Hello, timeout time.Dura
 	if !ok {
 		return nil, reply, net.ErrClosed
 	}
+	if err := s.authenticate(raw, timeout); err != nil {
+		_ = conn.Close()
+		return nil, reply, fmt.Errorf("handshake with %s: %w", address, err)
+	}
 	if reply, err = s.exchange(conn, address, p, h, timeout); err != nil {
 		return nil, reply, err
 	}

@@ -25,7 +25,7 @@ import (
 	"github.com/rowelhq/rowel/core/lobby"
 )
 
-// Config configures a Stream. All fields are required, and the callbacks run concurrently.
+// Config configures a Stream. All fields but Authenticate are required, and the callbacks run concurrently.
 type Config struct {
 	Listener  net.Listener // closed by the stream
 	Dial      func(ctx context.Context, address string) (net.Conn, error)
@@ -36,6 +36,8 @@ type Config struct {
 	Timeout         time.Duration // for one handshake or RPC
 	SnapshotTimeout time.Duration // for one read while a snapshot is being received
 
+	// Authenticate is called for each connection, incoming or outgoing, before anything is sent on it.
+	Authenticate func(context.Context, net.Conn) error
 	// Greet returns the Hello for an outgoing Raft connection, or an error to prevent the connection.
 	Greet func(targetID, targetAddress string) (Hello, error)
 	// Admit handles an incoming handshake. A reply with a Refusal closes the connection.
@@ -146,7 +148,7 @@ func (s *Stream) handleConn(pending *lobby.Guest) {
 
 // answer replies to the requests on a connection, and reports whether it is admitted for Raft.
 func (s *Stream) answer(conn, raw net.Conn) bool {
-	for timeout := s.cfg.Timeout; ; timeout = s.cfg.Timeout + keptIdle {
+	for timeout, first := s.cfg.Timeout, true; ; timeout, first = s.cfg.Timeout+keptIdle, false {
 		_ = conn.SetDeadline(time.Now().Add(timeout))
 		var h Hello
 		p, err := readFrame(conn, &h)
@@ -155,7 +157,13 @@ func (s *Stream) answer(conn, raw net.Conn) bool {
 			return false
 		}
 		reply := Reply{}
-		if err := s.checkName(raw, h.SenderID); err != nil {
+		if first {
+			err = s.authenticate(raw, timeout)
+		}
+		if err == nil {
+			err = s.checkName(raw, h.SenderID)
+		}
+		if err != nil {
 			reply.Refusal = err.Error()
 		} else {
 			reply = s.cfg.Admit(p, h)
@@ -169,6 +177,15 @@ func (s *Stream) answer(conn, raw net.Conn) bool {
 			return accepted && p == PurposeRaft
 		}
 	}
+}
+
+func (s *Stream) authenticate(conn net.Conn, timeout time.Duration) error {
+	if s.cfg.Authenticate == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(s.ctx, timeout)
+	defer cancel()
+	return s.cfg.Authenticate(ctx, conn)
 }
 
 // checkName returns an error if the peer's certificate names a different server than its handshake.
