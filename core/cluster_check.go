@@ -23,8 +23,12 @@ func (p SpecProblem) String() string { return p.At + ": " + p.Text }
 func (s *ClusterSpec) Validate() error { return s.ValidateAt(feature.UserSpellings) }
 
 // ValidateAt is Validate for a cluster at a feature level.
-func (s *ClusterSpec) ValidateAt(level uint32) error {
-	problems := s.checkAt(level)
+func (s *ClusterSpec) ValidateAt(level uint32) error { return s.ValidateAfter(&ClusterSpec{}, level) }
+
+// ValidateAfter is ValidateAt for the successor of a valid specification. It does not compare the reservations that
+// both have with each other again.
+func (s *ClusterSpec) ValidateAfter(before *ClusterSpec, level uint32) error {
+	problems := s.checkAt(level, before.Reservations)
 	if len(problems) == 0 {
 		return nil
 	}
@@ -34,16 +38,16 @@ func (s *ClusterSpec) ValidateAt(level uint32) error {
 // Check returns all problems of a normalized specification that do not depend on the cluster's jobs, nodes
 // and plugins.
 func (s *ClusterSpec) Check() (problems []SpecProblem) {
-	for _, problem := range s.checkAt(feature.UserSpellings) {
+	for _, problem := range s.checkAt(feature.UserSpellings, nil) {
 		at, causes := problem.(Message).Parts()
 		problems = append(problems, SpecProblem{At: at[0], Text: causes[0].String()})
 	}
 	return problems
 }
 
-func (s *ClusterSpec) checkAt(level uint32) []any {
+func (s *ClusterSpec) checkAt(level uint32, compatible []Reservation) []any {
 	c := specChecker{
-		level: level,
+		level: level, compatible: compatible,
 
 		ClusterSpec: s, partitions: map[string]bool{}, qos: map[string]bool{}, accounts: map[string]bool{}, users: map[string]bool{},
 	}
@@ -87,6 +91,8 @@ func (s *ClusterSpec) checkAt(level uint32) []any {
 type specChecker struct {
 	*ClusterSpec
 	level uint32 // the cluster's feature level
+
+	compatible []Reservation // these are known not to overlap
 
 	partitions, qos, accounts, users map[string]bool
 	problems                         []any // each a Message

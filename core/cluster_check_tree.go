@@ -1,6 +1,7 @@
 package core
 
 import (
+	"reflect"
 	"slices"
 	"time"
 
@@ -136,7 +137,8 @@ func (c *specChecker) checkReservations() {
 	names(c, "reservation", c.Reservations, known, func(r *Reservation) string { return r.Name })
 	hosts := make([][]string, len(c.Reservations))
 	parts := make([]map[string]Resources, len(c.Reservations))
-	holders := map[string]reservationSet{} // by node
+	calendars := make([]calendar, len(c.Reservations))
+	holders, unchanged := map[string]*nodeHolders{}, c.unchangedReservations()
 	for i := range c.Reservations {
 		r := &c.Reservations[i]
 		c.checkReservation(r, "reservation."+r.Name)
@@ -147,10 +149,13 @@ func (c *specChecker) checkReservations() {
 			hosts[i], _ = ExpandHosts(r.Nodes)
 		}
 		parts[i] = r.PartsByNode()
-		sharing := addHolder(holders, hosts[i], i)
+		calendars[i].Reservation = r
+		rivals := addHolder(holders, hosts[i], parts[i], i)
 		for j := range c.Reservations[:i] {
 			other := &c.Reservations[j]
-			if parts[j] != nil && (sharing.has(j) || r.Nodes == AllNodes || other.Nodes == AllNodes) && r.Overlaps(other) {
+			isRival := rivals.has(j) || r.Nodes == AllNodes || other.Nodes == AllNodes
+			isNew := !unchanged.has(i) || !unchanged.has(j)
+			if parts[j] != nil && isRival && isNew && calendars[i].overlaps(&calendars[j]) {
 				divided := func(node string) bool { return parts[i][node] != Resources{} && parts[j][node] != Resources{} }
 				whole := func(of int) []string { return slices.DeleteFunc(slices.Clone(hosts[of]), divided) }
 				if node := common(r, other, whole(i), whole(j)); node != "" {
@@ -161,22 +166,49 @@ func (c *specChecker) checkReservations() {
 	}
 }
 
+// unchangedReservations returns those that are known to be compatible with each other.
+func (c *specChecker) unchangedReservations() (unchanged reservationSet) {
+	byName := make(map[string]*Reservation, len(c.compatible))
+	for i := range c.compatible {
+		byName[c.compatible[i].Name] = &c.compatible[i]
+	}
+	for i := range c.Reservations {
+		if r := &c.Reservations[i]; reflect.DeepEqual(r, byName[r.Name]) {
+			unchanged.add(i)
+		}
+	}
+	return unchanged
+}
+
 // reservationSet has a bit for each reservation.
 type reservationSet [(MaxReservations + 63) / 64]uint64
 
 func (s *reservationSet) has(i int) bool { return s[i/64]&(1<<(i%64)) != 0 }
 
-// addHolder adds reservation i to the holders of its nodes, and returns their other holders.
-func addHolder(holders map[string]reservationSet, nodes []string, i int) (sharing reservationSet) {
+func (s *reservationSet) add(i int) { s[i/64] |= 1 << (i % 64) }
+
+// nodeHolders are the reservations that have a node.
+type nodeHolders struct{ all, whole reservationSet }
+
+// addHolder adds reservation i to the holders of its nodes. It returns those with which it cannot share one of them.
+func addHolder(holders map[string]*nodeHolders, nodes []string, parts map[string]Resources, i int) (rivals reservationSet) {
 	for _, node := range nodes {
-		set := holders[node]
-		for word := range set {
-			sharing[word] |= set[word]
+		h := holders[node]
+		if h == nil {
+			h = new(nodeHolders)
+			holders[node] = h
 		}
-		set[i/64] |= 1 << (i % 64)
-		holders[node] = set
+		others := &h.whole
+		if parts[node] == (Resources{}) {
+			others = &h.all
+			h.whole.add(i)
+		}
+		for word := range others {
+			rivals[word] |= others[word]
+		}
+		h.all.add(i)
 	}
-	return sharing
+	return rivals
 }
 
 func (c *specChecker) checkReservation(r *Reservation, at string) {

@@ -81,69 +81,11 @@ func (r Reservation) At(now time.Time) Reservation {
 
 // Period returns the start and the end of At.
 func (r *Reservation) Period(now time.Time) (start, end time.Time) {
-	period := time.Duration(r.Repeat)
-	if period <= 0 || now.Before(r.End) {
-		return r.Start, r.End
-	}
-	if !r.followsCalendar() {
-		passed := now.Sub(r.End) / period * period
-		return r.Start.Add(passed).Add(period), r.End.Add(passed).Add(period)
-	}
-	clock, step := r.TimeZone.clock(), int64(period/time.Second)
-	first := clock.local(r.Start)
-	length := clock.local(r.End) - first
-	if length <= 0 { // it began just before the clock was set back
-		length = max(r.End.Unix()-r.Start.Unix(), 1)
-	}
-	for local := first + max((now.Unix()-r.End.Unix())/step, 1)*step; ; local += step {
-		day := time.Unix(local, 0).UTC().Weekday()
-		if r.Days != "" && step == 24*60*60 && (day == time.Saturday || day == time.Sunday) != (r.Days == Weekends) {
-			continue
-		}
-		if start, end = clock.instant(local), clock.instant(local+length); end.After(now) && end.After(start) {
-			return start, end
-		}
-	}
-}
-
-func (r *Reservation) followsCalendar() bool {
-	return time.Duration(r.Repeat) >= 24*time.Hour && (r.TimeZone != "" || r.Days != "")
+	c := calendar{Reservation: r}
+	return c.period(now)
 }
 
 // Overlaps reports whether two valid reservations are ever in effect at the same time.
 func (r *Reservation) Overlaps(other *Reservation) bool {
-	if r.followsCalendar() || other.followsCalendar() {
-		return r.overlapsInCalendar(other)
-	}
-	rare, frequent := *r, *other
-	if rare.Repeat != 0 && (frequent.Repeat == 0 || frequent.Repeat > rare.Repeat) {
-		rare, frequent = frequent, rare
-	}
-	rare = rare.At(frequent.Start.Add(time.Duration(rare.Repeat))) // each period divides the longer ones, so one stands for all
-	frequent = frequent.At(rare.Start)
-	return rare.Start.Before(frequent.End) && frequent.Start.Before(rare.End)
-}
-
-// overlapsInCalendar compares the occurrences of two weeks, or of a year if the clocks differ.
-func (r *Reservation) overlapsInCalendar(other *Reservation) bool {
-	days := 15
-	if r.TimeZone != other.TimeZone {
-		days = 373
-	}
-	var last time.Time
-	for at := r.Start; last.IsZero() || at.Before(last); {
-		start, end := r.Period(at)
-		otherStart, otherEnd := other.Period(at)
-		if overlap := start.Before(otherEnd) && otherStart.Before(end); overlap || !end.After(at) || !otherEnd.After(at) {
-			return overlap
-		}
-		at = start
-		if otherStart.After(start) {
-			at = otherStart
-		}
-		if last.IsZero() {
-			last = at.AddDate(0, 0, days)
-		}
-	}
-	return false
+	return (&calendar{Reservation: r}).overlaps(&calendar{Reservation: other})
 }
