@@ -2,6 +2,7 @@ package core
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -11,12 +12,50 @@ import (
 type Awaits struct {
 	List  []Awaited // all must be met, or any one with Terms.AnyOf
 	Never bool      // they can no longer be met
+
+	// The aftercorr dependencies of an array count as one, which has an answer for each element. Elements with an
+	// answer stay in the array's record. These are set from feature level 10.
+	Ready  IndexSet // the elements for which it is met
+	Doomed IndexSet // those for which it can no longer be met
 }
 
 // Awaited is a dependency that is not met yet.
 type Awaited struct {
 	Dependency
 	From time.Time // the time from which it is met; zero: not known yet
+
+	// These are for aftercorr in an array, from feature level 10.
+	Compared bool     // the answers include the counterparts that had ended before the dependency was given
+	Passed   IndexSet // the elements whose answer is left to the other aftercorr dependencies
+}
+
+// HasReady reports whether the aftercorr dependencies are met for some element. a may be nil.
+func (a *Awaits) HasReady() bool { return a != nil && !a.Ready.Empty() }
+
+// Element returns the record that one element of an array's record would have, with only its own answers.
+func (j *Job) Element(index uint32) Job {
+	element := *j
+	element.ArrayPending, element.ArrayIndex, element.ArrayRunning = IndexSet{}, index, 0
+	if !j.Awaits.hasElementAnswers() {
+		return element
+	}
+	own := *j.Awaits
+	own.Ready, own.Doomed, own.List = own.Ready.Between(index, index), own.Doomed.Between(index, index), slices.Clone(own.List)
+	for i := range own.List {
+		own.List[i].Passed = own.List[i].Passed.Between(index, index)
+	}
+	element.Awaits = &own
+	if j.Held == NotHeld && !own.HasReady() && !own.Never {
+		shown := Awaits{List: own.List, Never: !own.Doomed.Empty() && !j.Spec.On().AnyOf}
+		element.Reason, element.Coded = shown.Why()
+		element.Message = element.Coded.String()
+	}
+	return element
+}
+
+func (a *Awaits) hasElementAnswers() bool {
+	hasPassed := func(awaited Awaited) bool { return !awaited.Passed.Empty() }
+	return a != nil && (a.HasReady() || !a.Doomed.Empty() || slices.ContainsFunc(a.List, hasPassed))
 }
 
 // String returns the dependency in the syntax of --dependency: "afterok:12_3", "after:7+10".
@@ -82,7 +121,11 @@ func (j *Job) EarliestRequested() (time.Time, bool) {
 // from returns when all of the list is met, or any of it, and false if that is not known.
 func (a *Awaits) from(anyOf bool) (from time.Time, known bool) {
 	for _, awaited := range a.List {
-		switch {
+		switch isMet := awaited.Kind == AfterCorr && a.HasReady() && !a.Never; {
+		case isMet && anyOf:
+			return time.Time{}, true
+		case isMet:
+			known = true
 		case a.Never, awaited.From.IsZero() && !anyOf:
 			return time.Time{}, false
 		case awaited.From.IsZero():

@@ -223,10 +223,29 @@ type NodeMark struct {
 type Forget struct {
 	EndedBefore  time.Time
 	HistoryIndex uint64 // the log index up to which the leader's job history is on disk
+
+	From ForgetCursor // where an earlier command has stopped; feature level 10
+}
+
+// ForgetCursor is a position among the finished jobs. The zero value is the start.
+type ForgetCursor struct {
+	EndedAt time.Time
+	Job     JobID
 }
 
 // Forgotten is the result of Forget.
-type Forgotten struct{ Jobs, Requests int }
+type Forgotten struct {
+	Jobs, Requests int
+
+	// Next is set if the entry had no room for the rest. The proposer repeats the command with it as From.
+	Next *ForgetCursor
+}
+
+// ContinueBacklog has its entry do some of the work for which earlier entries had no room. It requires feature level
+// 10. Result: nil.
+type ContinueBacklog struct{}
+
+func (ContinueBacklog) command() {}
 
 // AnnounceMember records a controller's API address, so that the others can forward requests to it. Result:
 // nil.

@@ -45,7 +45,7 @@ type Job struct {
 
 	// ArrayID is the ID of the record's array, or 0 for other jobs. The record of the unstarted elements
 	// keeps the array's own ID and lists their indices in ArrayPending. It finally becomes the record of the
-	// last element.
+	// last element. From feature level 10, many elements that were cancelled together also share a record.
 	ArrayID      JobID
 	ArrayIndex   uint32   // when ArrayID is set and ArrayPending is empty
 	ArrayRunning uint32   // in the record of the unstarted elements: elements that hold resources now
@@ -185,7 +185,7 @@ func (j *Job) SetPause(p Pause) {
 	}
 }
 
-// ArrayMaster reports whether the record represents the unstarted elements of an array.
+// ArrayMaster reports whether the record represents unstarted elements of an array, pending or cancelled.
 func (j *Job) ArrayMaster() bool { return !j.ArrayPending.Empty() }
 
 // QueuedAgain reports whether the record is a finished attempt of a job that was requeued. The history has
@@ -226,11 +226,20 @@ func (j *Job) Startable() uint32 {
 	if !j.ArrayMaster() {
 		return 1
 	}
-	count := j.ArrayPending.Len()
+	count := j.NextIndices().Len()
 	if j.Spec.Array != nil && j.Spec.Array.MaxAtOnce > 0 {
 		count = min(count, j.Spec.Array.MaxAtOnce-min(j.Spec.Array.MaxAtOnce, j.ArrayRunning))
 	}
 	return count
+}
+
+// NextIndices returns the unstarted elements of an array's record that start first: those whose aftercorr dependencies
+// are met, if it has any.
+func (j *Job) NextIndices() IndexSet {
+	if j.Awaits.HasReady() {
+		return j.Awaits.Ready
+	}
+	return j.ArrayPending
 }
 
 // Holds returns the resources that the job currently holds in one of its placements.

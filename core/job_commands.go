@@ -21,12 +21,28 @@ func (f *JobFilter) Empty() bool {
 }
 
 // JobSelection selects the jobs of a command: those in Refs that match the filter or, without Refs, all
-// unfinished jobs that match. It is evaluated atomically when the command is applied. The API splits a
-// request about very many jobs into several commands.
+// unfinished jobs that match. It is evaluated when the command is applied. A request about very many jobs takes several
+// commands: see Controlled.Next.
 type JobSelection struct {
 	Refs   []JobRef
 	Filter JobFilter
 	Owner  *uint32 // restricts the command to the jobs of this UID; nil for an operator
+
+	// The controller sets these, from feature level 10.
+	Elements   IndexSet        // the only reference is to an array, and stands for one to each of these elements
+	Candidates bool            // Refs only say where the filter matches: the command acts as one without references
+	From       SelectionCursor // where an earlier command with the same selection has stopped
+}
+
+// SelectionCursor is a position in a JobSelection. The zero value is its start.
+type SelectionCursor struct {
+	Ref uint32 // the position in Refs
+	Key uint64 // the position among the records of that reference, or of the queue
+
+	// What the earlier records of that reference have shown.
+	Active   bool  // one was unfinished before the first command
+	Accepted bool  // one was not refused
+	Refused  JobID // the first that was refused; 0: none
 }
 
 // Controlled is the result of a command on a JobSelection.
@@ -34,6 +50,9 @@ type Controlled struct {
 	Errors  []error  // one per reference, in order: why it failed, or nil
 	Changed uint32   // the number of jobs changed, counting each array element
 	Notes   []string // messages from admission rules about an update
+
+	// Next is set if the entry had no room for the rest. The proposer repeats the command with it as From.
+	Next *SelectionCursor
 }
 
 // Hold is a job's hold status, which determines who may release it.

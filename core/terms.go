@@ -123,6 +123,11 @@ type Dependency struct {
 	Delay time.Duration `json:"delay,omitempty"` // for After: the delay after the other job's start, in whole minutes
 }
 
+// NamesResult reports whether the answer depends on how the other job has ended.
+func (d Dependency) NamesResult() bool {
+	return d.Kind == AfterOK || d.Kind == AfterNotOK || d.Kind == AfterCorr
+}
+
 // maxDependencies bounds what one job waits for.
 const maxDependencies = 256
 

@@ -163,7 +163,8 @@ func (s *Server) inHistory(ctx context.Context, ref core.JobRef) ([]*core.Job, e
 		return jobs, err
 	}
 	for _, job := range jobs {
-		if job.ArrayID == ref.ID && !job.ArrayMaster() && job.ArrayIndex == *ref.Index {
+		isElement := job.ArrayPending.Contains(*ref.Index) || (!job.ArrayMaster() && job.ArrayIndex == *ref.Index)
+		if job.ArrayID == ref.ID && isElement {
 			return []*core.Job{job}, nil
 		}
 	}

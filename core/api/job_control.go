@@ -1,9 +1,12 @@
 package api
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/watchdog"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -73,7 +76,7 @@ func (s *Server) selection(ctx context.Context, id identity, m *wire.JobSelectio
 		return core.JobSelection{}, err
 	}
 	jobs.Filter.Users = s.usersOfFilter(ctx, jobs.Filter.Users)
-	jobs.Owner = nil
+	jobs = core.JobSelection{Refs: jobs.Refs, Filter: jobs.Filter} // the rest is not the client's to set
 	if id.Role < core.RoleOperator {
 		jobs.Owner = &id.UID
 	}
@@ -102,11 +105,18 @@ func (s *Server) controlQueue(ctx context.Context, id identity, m *wire.JobSelec
 	if err != nil {
 		return nil, err
 	}
-	refs := s.config.View().RefsOfFilter(jobs, id.User)
-	if refs == nil {
+	if len(jobs.Refs) == 0 { // the view must have every job that was acknowledged
+		if err := s.config.Replica.Barrier(ctx); err != nil {
+			return nil, err
+		}
+	}
+	jobs, narrowed := s.config.View().Candidates(jobs, id.User)
+	if !narrowed {
 		return s.control(ctx, id, m, command)
 	}
-	jobs.Refs = refs
+	if len(jobs.Refs) == 0 {
+		return &wire.ControlResponse{}, nil
+	}
 	done, err := s.proposeInParts(ctx, jobs, command)
 	if err != nil {
 		return nil, err
@@ -116,22 +126,33 @@ func (s *Server) controlQueue(ctx context.Context, id identity, m *wire.JobSelec
 
 // proposeInParts proposes as many commands as the selection needs for each to be quick to apply, and merges their results.
 func (s *Server) proposeInParts(ctx context.Context, jobs core.JobSelection, command controlFunc) (done core.Controlled, _ error) {
-	parts, places := s.config.View().SplitRefs(jobs.Refs)
+	parts, places := s.config.View().Split(jobs)
 	var refused []error
-	for i, part := range parts {
-		jobs.Refs = part
-		result, err := s.config.Replica.Propose(ctx, command(jobs))
-		if err != nil && i > 0 {
-			return done, core.Refuse(core.Unknown, "applied_in_part", done.Changed, err)
-		} else if err != nil {
-			return done, err
+	isFirst := true
+	for _, part := range parts {
+		first := len(refused)
+		refused = append(refused, make([]error, len(part.Refs))...)
+		for next := new(core.SelectionCursor); next != nil; isFirst = false {
+			part.From = *next
+			result, err := s.config.Replica.Propose(ctx, command(part))
+			if err != nil && !isFirst {
+				return done, core.Refuse(core.Unknown, "applied_in_part", done.Changed, err)
+			} else if err != nil {
+				return done, err
+			}
+			watchdog.Advance(ctx)
+			controlled := result.(core.Controlled)
+			done.Changed, done.Notes, next = done.Changed+controlled.Changed, append(done.Notes, controlled.Notes...), controlled.Next
+			for i := range part.Refs {
+				refused[first+i] = cmp.Or(refused[first+i], controlled.Errors[i])
+			}
 		}
-		controlled := result.(core.Controlled)
-		done.Changed += controlled.Changed
-		done.Notes, refused = append(done.Notes, controlled.Notes...), append(refused, controlled.Errors...)
 	}
-	for _, place := range places {
-		done.Errors = append(done.Errors, refused[place])
+	done.Errors = make([]error, len(places))
+	for i, place := range places {
+		if place != state.NoPlace {
+			done.Errors[i] = refused[place]
+		}
 	}
 	return done, nil
 }

@@ -105,7 +105,14 @@ func (w *write) decode(receipt *core.Receipt, reply proto.Message) error {
 func stepOf(command core.Command) (step string, refs int) {
 	if c, ok := command.(interface{ Selection() core.JobSelection }); ok {
 		jobs := c.Selection()
-		return selectionText(&jobs), len(jobs.Refs)
+		step = selectionText(&jobs)
+		if !jobs.Elements.Empty() {
+			step += " elements " + jobs.Elements.String()
+		}
+		if jobs.From != (core.SelectionCursor{}) {
+			step += fmt.Sprintf(" from %d %d", jobs.From.Ref, jobs.From.Key)
+		}
+		return step, len(jobs.Refs)
 	}
 	if c, ok := command.(core.DrainNode); ok {
 		return "node " + c.Name, 0
@@ -135,6 +142,9 @@ func (w *write) repeated(command core.Command) (done core.Controlled, found bool
 	var reply wire.ControlResponse
 	err := w.decode(receipt, &reply)
 	done = core.Controlled{Changed: reply.GetChanged(), Notes: reply.GetNotes(), Errors: make([]error, max(refs, len(reply.GetOutcomes())))}
+	if next := reply.GetNext(); next != nil {
+		done.Next = new(wire.ToSelectionCursor(next))
+	}
 	for i, outcome := range reply.GetOutcomes() {
 		done.Errors[i] = wire.ToOutcome(outcome)
 		if outcome.GetError() == state.OmittedError {

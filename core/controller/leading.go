@@ -39,6 +39,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	tasks.Add("groups", c.api.WatchGroups)
 	tasks.Add("user names", c.api.WatchUserNames)
 	tasks.Add("import lease", c.api.ExpireImportLease)
+	tasks.Add("backlog", c.continueBacklog)
 	tasks.Add("forget", forget.run)
 	if c.credentials != nil {
 		tasks.Add("certificate warnings", c.logCertificateWarnings)

@@ -74,8 +74,7 @@ func (f *purger) once(ctx context.Context) error {
 	if !f.due(before) || (f.paused != nil && f.paused()) {
 		return nil
 	}
-	for {
-		command, last := f.view().FirstPartOfForget(core.Forget{EndedBefore: before, HistoryIndex: settled})
+	for command := (core.Forget{EndedBefore: before, HistoryIndex: settled}); ; {
 		result, err := f.proposer.Propose(ctx, command)
 		if err != nil {
 			return err
@@ -84,9 +83,11 @@ func (f *purger) once(ctx context.Context) error {
 		if gone.Jobs > 0 {
 			f.log.Debug("finished jobs purged from the state", "jobs", gone.Jobs)
 		}
-		if last || gone.Jobs == 0 {
+		if gone.Next == nil {
 			return nil
 		}
+		watchdog.Advance(ctx)
+		command.From = *gone.Next
 	}
 }
 

@@ -80,19 +80,45 @@ func (m *Monitor) forgive() {
 
 // check proposes what follows from the silence of some nodes and the return of others.
 func (m *Monitor) check(ctx context.Context) {
-	marks := m.judge(m.view())
-	if len(marks) == 0 {
-		return
+	view := m.view()
+	for marks := m.judge(view); len(marks) > 0; {
+		n := marksOfOneEntry(view, marks)
+		if !m.mark(ctx, marks[:n]) {
+			return
+		}
+		marks = marks[n:]
 	}
+}
+
+// maxMarkedRecords bounds the nodes and jobs that one entry changes, when many busy nodes fail together.
+const maxMarkedRecords = 1500
+
+func marksOfOneEntry(view *state.View, marks []core.NodeMark) int {
+	records := 0
+	for n, mark := range marks {
+		records++
+		if mark.Down {
+			records += 2 * int(view.Node(mark.Name).Jobs) // a requeued job also leaves its attempt
+		}
+		if records > maxMarkedRecords && n > 0 {
+			return n
+		}
+	}
+	return len(marks)
+}
+
+// mark proposes marks, and reports whether they were applied.
+func (m *Monitor) mark(ctx context.Context, marks []core.NodeMark) bool {
 	bounded, cancel := context.WithTimeout(ctx, m.config.ProposeTimeout)
 	defer cancel()
 	if _, err := m.proposer.Propose(bounded, core.MarkNodes{Marks: marks}); err != nil {
 		if ctx.Err() == nil {
 			m.log.Warn("cannot record node states, retrying", "nodes", len(marks), "error", err)
 		}
-		return
+		return false
 	}
 	m.tell(marks)
+	return true
 }
 
 // judge returns what ought to change of a view.

@@ -222,6 +222,7 @@ func New(
 		leader := leaderOf(view(), id)
 		return leader != 0 && leader != id
 	}
+	records := func(id core.JobID) int { return view().Weight(id) }
 	s := &Scheduler{
 		config:    config,
 		view:      view,
@@ -230,7 +231,7 @@ func New(
 		log:       log,
 		absent:    absentNodes{agents: config.Agents, pauses: config.Pauses},
 		caller:    call.Caller{Fallback: fallback, Clock: clock, Log: log},
-		committer: commit.Committer{Proposer: proposer, Timeout: config.ProposeTimeout, Log: log, Continues: continues},
+		committer: commit.Committer{Proposer: proposer, Timeout: config.ProposeTimeout, Log: log, Continues: continues, Records: records},
 		pipelines: map[Policy]*pipeline{},
 		throttle:  commit.Throttle{Interval: config.ReasonInterval, Disabled: config.SkipReasons},
 	}

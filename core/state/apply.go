@@ -44,9 +44,12 @@ func (e *entry) apply(command core.Command) core.Result {
 	case core.ClaimNodes:
 		return e.Nodes.Claim(c)
 	case core.Forget:
+		e.Settle() // on what is about to be forgotten
 		forgotten := e.Queue.Forget(c)
 		e.JobTables.ReplaceForgotten()
 		return forgotten
+	case core.ContinueBacklog:
+		e.ContinueBacklog()
 	case core.RestoreState:
 		return result(e.restore(c))
 	case core.RecoverJobs:

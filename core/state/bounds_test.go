@@ -199,50 +199,6 @@ func TestStateChangesComeInOrderWithAnyCommand(t *testing.T) {
 	want(t, "no script", r.code(core.SubmitJobs{RequestKey: "k", Jobs: []core.Submission{{Spec: job()}}}) != "", true)
 }
 
-func TestManyReferencesAreSplitAmongCommands(t *testing.T) {
-	r := hetReplica(t)
-	leader, elements := r.submitHet(job(), job(), job()), r.submit(job(array(t, "1-9")))[0]
-	r.mustStart(elements, "n1")
-	v := r.View()
-	want(t, "costs", []int{v.refCost(whole(leader)), v.refCost(whole(elements)), v.refCost(element(elements, 1))}, []int{3, 2, elementCost})
-	refs := elementsOf(elements, maxSelected/elementCost, 1).Refs
-	sizes := func(refs []core.JobRef) (sizes []int, last int) {
-		parts, places := v.SplitRefs(refs)
-		for _, part := range parts {
-			sizes = append(sizes, len(part))
-		}
-		return sizes, places[len(places)-1]
-	}
-	for name, c := range map[string]struct {
-		refs  []core.JobRef
-		sizes []int
-		last  int
-	}{
-		"the most, with a repeat": {append(slices.Clone(refs[1:]), refs[1]), []int{len(refs)}, len(refs) - 1},
-		"one more":                {append(slices.Clone(refs), whole(99)), []int{len(refs), 1}, len(refs)},
-		"a repeat more":           {append(slices.Clone(refs), refs[1]), []int{len(refs)}, 1},
-	} {
-		got, last := sizes(c.refs)
-		want(t, name, append(got, last), append(c.sizes, c.last))
-	}
-}
-
-func TestFilterOverManyJobsBecomesReferences(t *testing.T) {
-	r := newReplica(t)
-	jobs := r.submitMany(maxSelected, func(_ int, s *core.JobSpec) { s.User = "ann" })
-	other := r.submit(job(func(s *core.JobSpec) { s.User = "bob" }))[0]
-	of := func(users ...string) core.JobSelection {
-		return core.JobSelection{Filter: core.JobFilter{Users: users}}
-	}
-	want(t, "few enough", r.View().RefsOfFilter(of("ann"), "root"), nil)
-	refs := r.View().RefsOfFilter(of("ann", "bob"), "root")
-	want(t, "the newest first", []core.JobID{refs[0].ID, refs[maxSelected].ID}, []core.JobID{other, jobs[0]})
-	want(t, "no filter", len(r.View().RefsOfFilter(of(), "root")), 0)
-	named := of("ann", "bob")
-	named.Refs = refs[:1]
-	want(t, "with references", len(r.View().RefsOfFilter(named, "root")), 0)
-}
-
 func TestStepBufferIsBoundedInBatches(t *testing.T) {
 	r := newReplica(t)
 	r.accepted(core.RecordSteps{})

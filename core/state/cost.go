@@ -1,24 +1,16 @@
 package state
 
 import (
-	"cmp"
-	"slices"
-	"time"
-
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state/internal/automations"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/queue"
 )
 
-// Every controller applies every entry, and serves no write meanwhile. So the leader refuses a command that is short
-// to write and long to apply, and splits one about many jobs. Apply itself enforces none of this: the log of an older
-// leader may hold such commands.
-const (
-	maxExpansion = 1 << 21 // node names or array indices that one command generates
-
-	maxSelected = 10_000 // job records of one command, unless a single array has more
-	elementCost = 4      // records that a reference to one array element counts as: it also rewrites the array's record
-)
+// Every controller applies every entry, and serves no write meanwhile. Apply stops after a fixed number of records: see
+// db.DefaultBudget. It cannot do a part of a validation, so the leader refuses a command that is short to write and
+// long to validate. Apply does not enforce that, because the log of an older leader may hold such commands.
+const maxExpansion = 1 << 21 // node names or array indices that one command generates
 
 // CheckCost returns an Exhausted error for a command that would take too long to apply.
 func (v *View) CheckCost(command core.Command) error {
@@ -37,7 +29,7 @@ func (v *View) CheckCost(command core.Command) error {
 		var cost uint64
 		for i := range c.Jobs {
 			spec := &c.Jobs[i].Spec
-			if cost += listExpansion(spec.On()) + counterparts(spec); cost > maxExpansion {
+			if cost += queue.ListExpansion(spec.On()) + counterparts(spec); cost > maxExpansion {
 				return tooCostly(spec.On())
 			}
 		}
@@ -47,7 +39,7 @@ func (v *View) CheckCost(command core.Command) error {
 		var terms core.Terms
 		queue.Set(&terms.NodeList, c.Changes.NodeList)
 		queue.Set(&terms.Exclude, c.Changes.Exclude)
-		if cost := listExpansion(&terms); cost > 0 && cost*uint64(v.countSelected(c.Refs)) > maxExpansion {
+		if cost := queue.ListExpansion(&terms); cost > 0 && cost*uint64(v.countSelected(c.Refs)) > maxExpansion {
 			return tooCostly(&terms)
 		}
 	}
@@ -56,21 +48,12 @@ func (v *View) CheckCost(command core.Command) error {
 
 // tooCostly returns the error for a request that the terms of one job have taken over the limit.
 func tooCostly(terms *core.Terms) error {
-	if listExpansion(terms) <= 2*(core.MaxHosts+1) { // an invalid list counts as a huge one
+	if queue.ListExpansion(terms) <= 2*(core.MaxHosts+1) { // an invalid list counts as a huge one
 		if err := terms.Validate(); err != nil {
 			return err
 		}
 	}
 	return core.Refuse(core.Exhausted, "request_too_large", maxExpansion)
-}
-
-// listExpansion returns the number of names that validating one job generates.
-func listExpansion(terms *core.Terms) uint64 {
-	n := core.CountHosts(terms.NodeList)
-	if more := core.CountHosts(terms.Exclude); more > core.MaxHosts { // see core.CheckHosts
-		n += more
-	}
-	return n
 }
 
 // counterparts returns the number of array elements that a job's aftercorr dependencies name.
@@ -111,110 +94,40 @@ func specExpansion(spec *core.ClusterSpec) uint64 {
 	return n
 }
 
-// refCost returns the number of records that a reference counts as.
-func (v *View) refCost(ref core.JobRef) int {
-	if ref.Index != nil {
-		return elementCost
-	}
-	n := 0
-	if job := v.Job(ref.ID); job != nil {
-		n = int(job.Spec.On().HetSize)
-	}
-	for range v.state.Tables.Jobs.OfArray(ref.ID) {
-		n++
-	}
-	return max(n, 1)
+// Backlog returns the number of tasks for which entries had no room. The leader proposes core.ContinueBacklog until
+// none is left.
+func (v *View) Backlog() int { return v.state.Tables.Tasks.ByID.Items.Len() }
+
+// HasForeignAnnotations reports whether jobs may still have hints that users wrote under an automation's name before it
+// was installed.
+func (v *View) HasForeignAnnotations(automation string) bool {
+	task := automations.AnnotationsTask(automation)
+	return v.state.Tables.Tasks.ByID.Get(task.ID()) != nil
 }
 
-// countSelected returns the cost of references, or any larger number if that exceeds maxSelected.
-func (v *View) countSelected(refs []core.JobRef) (n int) {
-	for _, ref := range refs {
-		if n += v.refCost(ref); n > maxSelected {
-			break
-		}
+// Weight returns how many small records cost as much to write as that of a job, so that a proposer can bound its entries.
+func (v *View) Weight(id core.JobID) int {
+	job := v.Job(id)
+	if job == nil {
+		return 1
 	}
-	return n
+	return db.Weight(job) + db.Ranges(job)/db.CopiedRangesPerRecord
 }
 
-// SplitRefs divides references among commands that are each quick to apply. If one command is too little, it drops
-// repeats. refs[i] is number places[i] of the concatenated parts.
-func (v *View) SplitRefs(refs []core.JobRef) (parts [][]core.JobRef, places []int) {
-	places = make([]int, len(refs))
-	if v.countSelected(refs) <= maxSelected {
-		for i := range places {
-			places[i] = i
-		}
-		return [][]core.JobRef{refs}, places
-	}
-	seen, room := map[string]int{}, 0
-	for i, ref := range refs {
-		name := ref.String()
-		place, repeated := seen[name]
-		if !repeated {
-			place, seen[name] = len(seen), len(seen)
-			cost := v.refCost(ref)
-			if cost > room {
-				parts, room = append(parts, nil), maxSelected
-			}
-			parts[len(parts)-1], room = append(parts[len(parts)-1], ref), room-cost
-		}
-		places[i] = place
-	}
-	return parts, places
-}
+// FewRecords is more than a cancellation adds to the queue for one array.
+const FewRecords = db.MinPart
 
-// RefsOfFilter returns references to the jobs and arrays that a selection without references matches, or nil if they
-// are few enough for one command. The newest is first, so that ending them in parts starts as few of the rest as possible.
-func (v *View) RefsOfFilter(s core.JobSelection, by string) []core.JobRef {
-	if len(s.Refs) > 0 || s.Filter.Empty() || v.state.Counts.Total() <= maxSelected {
-		return nil
+// RecordsAdded returns how many records a command about array elements may add to the queue; 0 for any other command.
+func (v *View) RecordsAdded(command core.Command) int {
+	switch c := command.(type) {
+	case core.Keyed:
+		return v.RecordsAdded(c.Command)
+	case core.Audited:
+		return v.RecordsAdded(c.Command)
+	case core.CancelJobs:
+		return queue.RecordsAdded(&c.JobSelection, true, v.Job)
+	case core.HoldJobs, core.ReleaseJobs, core.UpdateJobs:
+		return queue.RecordsAdded(new(c.(interface{ Selection() core.JobSelection }).Selection()), false, v.Job)
 	}
-	refs, records := v.matching(&s, by)
-	if records <= maxSelected {
-		return nil
-	}
-	var last core.JobID
-	for job := range v.ExternalRecords() { // the filter applies to them as well
-		if job.WholeID() != last {
-			last = job.WholeID()
-			refs = append(refs, core.JobRef{ID: last})
-		}
-	}
-	slices.SortFunc(refs, func(a, b core.JobRef) int { return cmp.Compare(b.ID, a.ID) })
-	return refs
-}
-
-// FirstPartOfForget returns the command with an earlier time if it would drop too many jobs at once, and whether it is
-// unchanged. Jobs that ended at the same time stay together.
-func (v *View) FirstPartOfForget(c core.Forget) (part core.Forget, whole bool) {
-	n, last := 0, time.Time{}
-	for job := range db.Records(v.state.Tables.Jobs.Ended) {
-		switch {
-		case !job.EndedAt.Before(c.EndedBefore):
-			return c, true
-		case n >= maxSelected && job.EndedAt.After(last):
-			c.EndedBefore = job.EndedAt
-			return c, false
-		case job.ModifyIndex <= c.HistoryIndex:
-			n, last = n+1, job.EndedAt
-		}
-	}
-	return c, true
-}
-
-// matching returns a reference for each job or array with an unfinished record that the selection's filter matches and
-// the user may change, and the number of those records.
-func (v *View) matching(s *core.JobSelection, by string) (refs []core.JobRef, records int) {
-	seen, passes := map[core.JobID]bool{}, queue.Matcher(&s.Filter)
-	for _, phase := range []db.Phase{db.PhasePending, db.PhaseAllocated} {
-		for job := range v.state.Tables.Jobs.In(phase) {
-			if !passes(job) || !queue.Owns(v.state.Rules, v.state.Level, s, by, job) {
-				continue
-			}
-			if records++; !seen[job.WholeID()] {
-				seen[job.WholeID()], refs = true, append(refs, core.JobRef{ID: job.WholeID()})
-			}
-		}
-	}
-	return refs, records
+	return 0
 }

@@ -241,21 +241,6 @@ func TestDigestOfAFragmentedArray(t *testing.T) {
 	}
 }
 
-func TestManyJobsAreForgottenInParts(t *testing.T) {
-	r := newReplica(t)
-	for _, n := range []int{maxSelected + 1, 2} {
-		r.submitMany(n, func(int, *core.JobSpec) {})
-		one[core.Controlled](r, core.CancelJobs{JobSelection: allPending, By: "root"})
-	}
-	all := core.Forget{EndedBefore: r.now.Add(time.Hour), HistoryIndex: r.index}
-	for _, jobs := range []int{maxSelected + 1, 2} {
-		part, whole := r.View().FirstPartOfForget(all)
-		if gone := one[core.Forgotten](r, part); int(gone.Jobs) != jobs || whole != (jobs == 2) {
-			t.Errorf("forgot %d jobs, want %d; the last part: %v", gone.Jobs, jobs, whole)
-		}
-	}
-}
-
 func TestCheckCost(t *testing.T) {
 	r := newReplica(t)
 	array := r.submitSplitArray(100)

@@ -152,12 +152,14 @@ func TestCorrespondingElementsStartOneByOne(t *testing.T) {
 	e0, e1 := r.mustStart(first, "n1"), r.mustStart(first, "n1")
 	r.report(e1, core.JobCompleted)
 	r.report(e0, core.JobFailed)
-	want(t, "second array", arrayOf(r, second), []string{"2_[2-3] PENDING", "2_0 PENDING", "2_1 PENDING"})
+	want(t, "second array", arrayOf(r, second), []string{"2_[1-3] PENDING", "2_0 PENDING"})
 	records, err := r.View().Resolve(element(second, 1))
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.mustStart(records[0].ID, "n1")
+	started := r.mustStart(records[0].ID, "n1")
+	want(t, "the element that starts", r.View().Job(started).ArrayIndex, 1)
+	want(t, "the reason of the others", r.View().Job(second).Reason, core.ReasonDependency)
 	records, _ = r.View().Resolve(element(second, 0))
 	want(t, "whose counterpart failed", standing(r, records[0].ID), "never")
 	r.report(r.mustStart(first, "n1"), core.JobCompleted)

@@ -153,7 +153,7 @@ func TestShortenNeverCutsACharacter(t *testing.T) {
 func TestRetentionSparesWhatIsExactlyAtItsBound(t *testing.T) {
 	r := withNodes(newReplica(t))
 	id := r.submit(job())[0]
-	want(t, "requests before the first", len(r.View().state.Tables.Requests.Before(r.now)), 0)
+	want(t, "requests before the first", len(r.View().state.Tables.Requests.Before(r.now, 9)), 0)
 	r.mustStart(id, "n1")
 	requeueRunning(r, id)
 	r.apply(core.Forget{EndedBefore: r.now, HistoryIndex: r.index})

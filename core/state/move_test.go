@@ -225,8 +225,8 @@ func TestDependenciesOnAnArrayInBothSystems(t *testing.T) {
 func readyElements(r *replica, id core.JobID) (indices []uint32) {
 	records, _ := r.View().Resolve(whole(id))
 	for _, job := range records {
-		if job.Awaits == nil && job.ArrayMaster() {
-			indices = slices.AppendSeq(indices, job.ArrayPending.All())
+		if (job.Awaits == nil || job.Awaits.HasReady()) && job.ArrayMaster() {
+			indices = slices.AppendSeq(indices, job.NextIndices().All())
 		} else if job.Awaits == nil {
 			indices = append(indices, job.ArrayIndex)
 		}

@@ -2,6 +2,8 @@ package state
 
 import (
 	"cmp"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -87,7 +89,28 @@ func (v *View) PreviewUpdate(c core.UpdateJobs) ([]UpdatePreview, error) {
 	for i, ref := range refs {
 		previews[i] = v.previewRef(&c, ref, passes)
 	}
+	if c.Changes.Dependencies != nil {
+		v.refuseLongCycles(&c, previews)
+	}
 	return previews, nil
+}
+
+// refuseLongCycles finds the cycles of an update's dependencies that are too long for Apply to find.
+func (v *View) refuseLongCycles(c *core.UpdateJobs, previews []UpdatePreview) {
+	e := v.trial(v.state.At)
+	defer e.Txn.Abort()
+	ancestors := e.Dependencies.AncestorsOf(c.Changes.Dependencies.List, math.MaxInt)
+	if ancestors.Searched < e.Dependencies.MaxSearched() {
+		return
+	}
+	for i, preview := range previews {
+		jobs, _ := v.Resolve(preview.Ref) // the preview has the error
+		one := core.UpdateJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{preview.Ref}}}
+		at := slices.IndexFunc(jobs, func(job *core.Job) bool { return !job.State.Terminal() && ancestors.Include(job, &one) })
+		if at >= 0 && preview.Err == nil {
+			previews[i] = UpdatePreview{Ref: preview.Ref, Err: core.Refuse(core.Conflict, "dependency_circular", jobs[at].DisplayID())}
+		}
+	}
 }
 
 func (v *View) previewRef(c *core.UpdateJobs, ref core.JobRef, passes func(*core.Job) bool) UpdatePreview {

@@ -9,8 +9,8 @@ import (
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
-// Scratch is a state for simulations, used by one goroutine. It applies commands as a Store does, but in place and
-// without a digest.
+// Scratch is a state for simulations, used by one goroutine. It applies commands as a Store does, but in place,
+// without a digest and without a backlog.
 type Scratch struct {
 	view    *View
 	hasher  db.Hasher
@@ -31,7 +31,7 @@ func (s *Scratch) View() *View { return s.view }
 // After an error, the state must not be used.
 func (s *Scratch) Apply(at time.Time, command core.Command) (core.Result, error) {
 	e := newEntry(db.BeginInPlace(&s.view.state, at, &s.hasher, s.codec))
-	e.Classes = s.classes
+	e.Classes, e.Budget = s.classes, db.NoBudget
 	result := e.apply(command)
 	s.classes = e.Classes
 	if e.Broken != nil {

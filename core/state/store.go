@@ -19,12 +19,13 @@ type Store struct {
 	hasher  db.Hasher            // used by the holder of writer
 	codec   *db.PayloadCodec     // likewise
 	level   uint32               // guarded by writer
+	budget  int                  // of each entry; only tests change it
 	steps   atomic.Uint64        // see Progress
 }
 
 // New returns an empty store at index 0, of a cluster whose controllers all have this version.
 func New() *Store {
-	s := &Store{level: wire.FeatureLevel, codec: db.NewPayloadCodec()}
+	s := &Store{level: wire.FeatureLevel, budget: db.DefaultBudget, codec: db.NewPayloadCodec()}
 	s.current.Store(newView(db.EmptyState()))
 	return s
 }
@@ -66,7 +67,7 @@ func (s *Store) Apply(index uint64, at time.Time, commands [][]byte) ([]core.Res
 	base = base.HashedFor(s.level, func() { s.steps.Add(1) })
 	e := newEntry(db.Begin(base, index, at, &s.hasher, s.codec))
 	e.SetLevel(s.level)
-	e.Steps = &s.steps
+	e.Steps, e.Budget = &s.steps, s.budget
 	e.Upgrade(base.Level)
 	results := make([]core.Result, 0, len(commands))
 	for i, data := range commands {

@@ -24,6 +24,7 @@ func TestApplyHasNoHiddenInputs(t *testing.T) {
 		"github.com/cespare/xxhash/v2":                   true,
 		"encoding/base64":                                true,
 		"github.com/rowelhq/rowel/core/internal/quoting": true,
+		"github.com/rowelhq/rowel/core/internal/lazymap": true,
 		"strconv": true,
 	}
 	clock := map[string]bool{"Now": true, "Since": true, "Until": true, "After": true, "Tick": true, "NewTimer": true, "NewTicker": true, "Sleep": true, "AfterFunc": true}

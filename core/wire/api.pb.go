@@ -1194,6 +1194,7 @@ type ControlResponse struct {
 	Outcomes      []*CancelOutcome       `protobuf:"bytes,1,rep,name=outcomes,proto3" json:"outcomes,omitempty"` // one for each reference, in order
 	Changed       uint32                 `protobuf:"varint,2,opt,name=changed,proto3" json:"changed,omitempty"`  // jobs; each element of an array counts
 	Notes         []string               `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`       // messages from admission rules about an update
+	Next          *SelectionCursor       `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`         // only in the receipt of a command that has done a part of the request
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1245,6 +1246,13 @@ func (x *ControlResponse) GetChanged() uint32 {
 func (x *ControlResponse) GetNotes() []string {
 	if x != nil {
 		return x.Notes
+	}
+	return nil
+}
+
+func (x *ControlResponse) GetNext() *SelectionCursor {
+	if x != nil {
+		return x.Next
 	}
 	return nil
 }
@@ -5956,11 +5964,12 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x11SignalJobsRequest\x12*\n" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12\x16\n" +
 	"\x06signal\x18\x02 \x01(\x05R\x06signal\x12+\n" +
-	"\x05scope\x18\x03 \x01(\x0e2\x15.rowel.v1.SignalScopeR\x05scope\"v\n" +
+	"\x05scope\x18\x03 \x01(\x0e2\x15.rowel.v1.SignalScopeR\x05scope\"\xa5\x01\n" +
 	"\x0fControlResponse\x123\n" +
 	"\boutcomes\x18\x01 \x03(\v2\x17.rowel.v1.CancelOutcomeR\boutcomes\x12\x18\n" +
 	"\achanged\x18\x02 \x01(\rR\achanged\x12\x14\n" +
-	"\x05notes\x18\x03 \x03(\tR\x05notes\"g\n" +
+	"\x05notes\x18\x03 \x03(\tR\x05notes\x12-\n" +
+	"\x04next\x18\x04 \x01(\v2\x19.rowel.v1.SelectionCursorR\x04next\"g\n" +
 	"\rCancelOutcome\x12\x14\n" +
 	"\x05error\x18\x01 \x01(\tR\x05error\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12,\n" +
@@ -6543,20 +6552,21 @@ var (
 		(*JobSelection)(nil),            // 99: rowel.v1.JobSelection
 		(*JobChanges)(nil),              // 100: rowel.v1.JobChanges
 		SignalScope(0),                  // 101: rowel.v1.SignalScope
-		OutputStream(0),                 // 102: rowel.v1.OutputStream
-		(*StepMessage)(nil),             // 103: rowel.v1.StepMessage
-		(*timestamppb.Timestamp)(nil),   // 104: google.protobuf.Timestamp
-		(*durationpb.Duration)(nil),     // 105: google.protobuf.Duration
-		(*Resources)(nil),               // 106: rowel.v1.Resources
-		(*TaskFailure)(nil),             // 107: rowel.v1.TaskFailure
-		(*Node)(nil),                    // 108: rowel.v1.Node
-		(*CertificateStatus)(nil),       // 109: rowel.v1.CertificateStatus
-		(*Outage)(nil),                  // 110: rowel.v1.Outage
-		(*CheckReport)(nil),             // 111: rowel.v1.CheckReport
-		(*CommandCall)(nil),             // 112: rowel.v1.CommandCall
-		(*MemberStatus)(nil),            // 113: rowel.v1.MemberStatus
-		(*AgentSettings)(nil),           // 114: rowel.v1.AgentSettings
-		(*CertificateSummary)(nil),      // 115: rowel.v1.CertificateSummary
+		(*SelectionCursor)(nil),         // 102: rowel.v1.SelectionCursor
+		OutputStream(0),                 // 103: rowel.v1.OutputStream
+		(*StepMessage)(nil),             // 104: rowel.v1.StepMessage
+		(*timestamppb.Timestamp)(nil),   // 105: google.protobuf.Timestamp
+		(*durationpb.Duration)(nil),     // 106: google.protobuf.Duration
+		(*Resources)(nil),               // 107: rowel.v1.Resources
+		(*TaskFailure)(nil),             // 108: rowel.v1.TaskFailure
+		(*Node)(nil),                    // 109: rowel.v1.Node
+		(*CertificateStatus)(nil),       // 110: rowel.v1.CertificateStatus
+		(*Outage)(nil),                  // 111: rowel.v1.Outage
+		(*CheckReport)(nil),             // 112: rowel.v1.CheckReport
+		(*CommandCall)(nil),             // 113: rowel.v1.CommandCall
+		(*MemberStatus)(nil),            // 114: rowel.v1.MemberStatus
+		(*AgentSettings)(nil),           // 115: rowel.v1.AgentSettings
+		(*CertificateSummary)(nil),      // 116: rowel.v1.CertificateSummary
 	}
 )
 
@@ -6587,157 +6597,158 @@ var file_core_wire_api_proto_depIdxs = []int32{
 	99,  // 23: rowel.v1.SignalJobsRequest.jobs:type_name -> rowel.v1.JobSelection
 	101, // 24: rowel.v1.SignalJobsRequest.scope:type_name -> rowel.v1.SignalScope
 	21,  // 25: rowel.v1.ControlResponse.outcomes:type_name -> rowel.v1.CancelOutcome
-	93,  // 26: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
-	96,  // 27: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
-	95,  // 28: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
-	96,  // 29: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
-	102, // 30: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
-	102, // 31: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
-	103, // 32: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
-	94,  // 33: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
-	104, // 34: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
-	104, // 35: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
-	104, // 36: rowel.v1.HistoryRequest.submitted_before:type_name -> google.protobuf.Timestamp
-	30,  // 37: rowel.v1.HistoryRequest.from:type_name -> rowel.v1.HistoryPosition
-	104, // 38: rowel.v1.HistoryPosition.ended_at:type_name -> google.protobuf.Timestamp
-	95,  // 39: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
-	30,  // 40: rowel.v1.HistoryResponse.next:type_name -> rowel.v1.HistoryPosition
-	95,  // 41: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
-	104, // 42: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
-	104, // 43: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
-	104, // 44: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
-	104, // 45: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
-	38,  // 46: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
-	38,  // 47: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
-	38,  // 48: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
-	38,  // 49: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
-	95,  // 50: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
-	105, // 51: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
-	37,  // 52: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
-	36,  // 53: rowel.v1.ReportResponse.node_failures:type_name -> rowel.v1.FailureSum
-	85,  // 54: rowel.v1.ReportResponse.former_parents:type_name -> rowel.v1.ReportResponse.FormerParentsEntry
-	86,  // 55: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
-	96,  // 56: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
-	95,  // 57: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
-	106, // 58: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
-	43,  // 59: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
-	48,  // 60: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
-	93,  // 61: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
-	41,  // 62: rowel.v1.ExplainResponse.diagnosis:type_name -> rowel.v1.Diagnosis
-	107, // 63: rowel.v1.Diagnosis.first:type_name -> rowel.v1.TaskFailure
-	42,  // 64: rowel.v1.Diagnosis.nodes:type_name -> rowel.v1.NodeActivity
-	48,  // 65: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
-	104, // 66: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
-	51,  // 67: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
-	52,  // 68: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
-	95,  // 69: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
-	52,  // 70: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
-	108, // 71: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
-	87,  // 72: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
-	109, // 73: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
-	88,  // 74: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
-	110, // 75: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
-	55,  // 76: rowel.v1.ListNodesResponse.results:type_name -> rowel.v1.NodeResult
-	111, // 77: rowel.v1.NodeResult.reports:type_name -> rowel.v1.CheckReport
-	108, // 78: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
-	95,  // 79: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
-	104, // 80: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
-	105, // 81: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
-	111, // 82: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
-	109, // 83: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
-	67,  // 84: rowel.v1.ListRunsResponse.runs:type_name -> rowel.v1.CommandRun
-	112, // 85: rowel.v1.CommandRun.call:type_name -> rowel.v1.CommandCall
-	113, // 86: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
-	89,  // 87: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
-	90,  // 88: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
-	84,  // 89: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
-	104, // 90: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
-	75,  // 91: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
-	79,  // 92: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
-	114, // 93: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
-	115, // 94: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
-	91,  // 95: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
-	80,  // 96: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
-	104, // 97: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
-	104, // 98: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
-	83,  // 99: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
-	104, // 100: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
-	56,  // 101: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
-	0,   // 102: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
-	3,   // 103: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
-	6,   // 104: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
-	9,   // 105: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
-	11,  // 106: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
-	13,  // 107: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
-	14,  // 108: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
-	15,  // 109: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
-	16,  // 110: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
-	17,  // 111: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
-	18,  // 112: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
-	19,  // 113: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
-	22,  // 114: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
-	24,  // 115: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
-	26,  // 116: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
-	28,  // 117: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
-	29,  // 118: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
-	32,  // 119: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
-	34,  // 120: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
-	39,  // 121: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
-	46,  // 122: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
-	49,  // 123: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
-	44,  // 124: rowel.v1.JobChangeService.LastChange:input_type -> rowel.v1.LastChangeRequest
-	53,  // 125: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
-	57,  // 126: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
-	59,  // 127: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
-	70,  // 128: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
-	72,  // 129: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
-	61,  // 130: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
-	63,  // 131: rowel.v1.AutomationService.Power:input_type -> rowel.v1.PowerNodesRequest
-	65,  // 132: rowel.v1.AutomationService.ListRuns:input_type -> rowel.v1.ListRunsRequest
-	68,  // 133: rowel.v1.AutomationService.ControlRuns:input_type -> rowel.v1.ControlRunsRequest
-	74,  // 134: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
-	81,  // 135: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
-	77,  // 136: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
-	2,   // 137: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
-	4,   // 138: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
-	7,   // 139: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
-	10,  // 140: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
-	12,  // 141: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
-	20,  // 142: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
-	20,  // 143: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
-	20,  // 144: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
-	20,  // 145: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
-	20,  // 146: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
-	20,  // 147: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
-	20,  // 148: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
-	23,  // 149: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
-	25,  // 150: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
-	27,  // 151: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
-	103, // 152: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
-	31,  // 153: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
-	33,  // 154: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
-	35,  // 155: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
-	40,  // 156: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
-	47,  // 157: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
-	50,  // 158: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
-	45,  // 159: rowel.v1.JobChangeService.LastChange:output_type -> rowel.v1.LastChangeResponse
-	54,  // 160: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
-	58,  // 161: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
-	60,  // 162: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
-	71,  // 163: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
-	73,  // 164: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
-	62,  // 165: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
-	64,  // 166: rowel.v1.AutomationService.Power:output_type -> rowel.v1.PowerNodesResponse
-	66,  // 167: rowel.v1.AutomationService.ListRuns:output_type -> rowel.v1.ListRunsResponse
-	69,  // 168: rowel.v1.AutomationService.ControlRuns:output_type -> rowel.v1.ControlRunsResponse
-	76,  // 169: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
-	82,  // 170: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
-	78,  // 171: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
-	137, // [137:172] is the sub-list for method output_type
-	102, // [102:137] is the sub-list for method input_type
-	102, // [102:102] is the sub-list for extension type_name
-	102, // [102:102] is the sub-list for extension extendee
-	0,   // [0:102] is the sub-list for field type_name
+	102, // 26: rowel.v1.ControlResponse.next:type_name -> rowel.v1.SelectionCursor
+	93,  // 27: rowel.v1.CancelOutcome.coded:type_name -> rowel.v1.CodedMessage
+	96,  // 28: rowel.v1.WaitRequest.ref:type_name -> rowel.v1.JobRef
+	95,  // 29: rowel.v1.WaitResponse.jobs:type_name -> rowel.v1.Job
+	96,  // 30: rowel.v1.LogsRequest.ref:type_name -> rowel.v1.JobRef
+	103, // 31: rowel.v1.LogsRequest.stream:type_name -> rowel.v1.OutputStream
+	103, // 32: rowel.v1.LogsResponse.stream:type_name -> rowel.v1.OutputStream
+	104, // 33: rowel.v1.PostStepsRequest.messages:type_name -> rowel.v1.StepMessage
+	94,  // 34: rowel.v1.HistoryRequest.states:type_name -> rowel.v1.JobState
+	105, // 35: rowel.v1.HistoryRequest.since:type_name -> google.protobuf.Timestamp
+	105, // 36: rowel.v1.HistoryRequest.until:type_name -> google.protobuf.Timestamp
+	105, // 37: rowel.v1.HistoryRequest.submitted_before:type_name -> google.protobuf.Timestamp
+	30,  // 38: rowel.v1.HistoryRequest.from:type_name -> rowel.v1.HistoryPosition
+	105, // 39: rowel.v1.HistoryPosition.ended_at:type_name -> google.protobuf.Timestamp
+	95,  // 40: rowel.v1.HistoryResponse.jobs:type_name -> rowel.v1.Job
+	30,  // 41: rowel.v1.HistoryResponse.next:type_name -> rowel.v1.HistoryPosition
+	95,  // 42: rowel.v1.EndedResponse.jobs:type_name -> rowel.v1.Job
+	105, // 43: rowel.v1.ReportRequest.since:type_name -> google.protobuf.Timestamp
+	105, // 44: rowel.v1.ReportRequest.until:type_name -> google.protobuf.Timestamp
+	105, // 45: rowel.v1.ReportResponse.since:type_name -> google.protobuf.Timestamp
+	105, // 46: rowel.v1.ReportResponse.until:type_name -> google.protobuf.Timestamp
+	38,  // 47: rowel.v1.ReportResponse.all:type_name -> rowel.v1.ReportSum
+	38,  // 48: rowel.v1.ReportResponse.users:type_name -> rowel.v1.ReportSum
+	38,  // 49: rowel.v1.ReportResponse.accounts:type_name -> rowel.v1.ReportSum
+	38,  // 50: rowel.v1.ReportResponse.partitions:type_name -> rowel.v1.ReportSum
+	95,  // 51: rowel.v1.ReportResponse.waits:type_name -> rowel.v1.Job
+	106, // 52: rowel.v1.ReportResponse.step:type_name -> google.protobuf.Duration
+	37,  // 53: rowel.v1.ReportResponse.usages:type_name -> rowel.v1.AssociationUsage
+	36,  // 54: rowel.v1.ReportResponse.node_failures:type_name -> rowel.v1.FailureSum
+	85,  // 55: rowel.v1.ReportResponse.former_parents:type_name -> rowel.v1.ReportResponse.FormerParentsEntry
+	86,  // 56: rowel.v1.AssociationUsage.seconds:type_name -> rowel.v1.AssociationUsage.SecondsEntry
+	96,  // 57: rowel.v1.ExplainRequest.ref:type_name -> rowel.v1.JobRef
+	95,  // 58: rowel.v1.ExplainResponse.job:type_name -> rowel.v1.Job
+	107, // 59: rowel.v1.ExplainResponse.need:type_name -> rowel.v1.Resources
+	43,  // 60: rowel.v1.ExplainResponse.rules:type_name -> rowel.v1.RuleCount
+	48,  // 61: rowel.v1.ExplainResponse.expected:type_name -> rowel.v1.ExpectedStart
+	93,  // 62: rowel.v1.ExplainResponse.coded:type_name -> rowel.v1.CodedMessage
+	41,  // 63: rowel.v1.ExplainResponse.diagnosis:type_name -> rowel.v1.Diagnosis
+	108, // 64: rowel.v1.Diagnosis.first:type_name -> rowel.v1.TaskFailure
+	42,  // 65: rowel.v1.Diagnosis.nodes:type_name -> rowel.v1.NodeActivity
+	48,  // 66: rowel.v1.ExpectedResponse.starts:type_name -> rowel.v1.ExpectedStart
+	105, // 67: rowel.v1.ExpectedStart.at:type_name -> google.protobuf.Timestamp
+	51,  // 68: rowel.v1.PrioritiesResponse.jobs:type_name -> rowel.v1.JobPriority
+	52,  // 69: rowel.v1.PrioritiesResponse.weights:type_name -> rowel.v1.Factors
+	95,  // 70: rowel.v1.JobPriority.job:type_name -> rowel.v1.Job
+	52,  // 71: rowel.v1.JobPriority.factors:type_name -> rowel.v1.Factors
+	109, // 72: rowel.v1.ListNodesResponse.nodes:type_name -> rowel.v1.Node
+	87,  // 73: rowel.v1.ListNodesResponse.loads:type_name -> rowel.v1.ListNodesResponse.LoadsEntry
+	110, // 74: rowel.v1.ListNodesResponse.certificates:type_name -> rowel.v1.CertificateStatus
+	88,  // 75: rowel.v1.ListNodesResponse.most_cpus:type_name -> rowel.v1.ListNodesResponse.MostCpusEntry
+	111, // 76: rowel.v1.ListNodesResponse.outages:type_name -> rowel.v1.Outage
+	55,  // 77: rowel.v1.ListNodesResponse.results:type_name -> rowel.v1.NodeResult
+	112, // 78: rowel.v1.NodeResult.reports:type_name -> rowel.v1.CheckReport
+	109, // 79: rowel.v1.GetNodeResponse.node:type_name -> rowel.v1.Node
+	95,  // 80: rowel.v1.GetNodeResponse.jobs:type_name -> rowel.v1.Job
+	105, // 81: rowel.v1.GetNodeResponse.heard_at:type_name -> google.protobuf.Timestamp
+	106, // 82: rowel.v1.GetNodeResponse.clock_skew:type_name -> google.protobuf.Duration
+	112, // 83: rowel.v1.GetNodeResponse.checks:type_name -> rowel.v1.CheckReport
+	110, // 84: rowel.v1.GetNodeResponse.certificate:type_name -> rowel.v1.CertificateStatus
+	67,  // 85: rowel.v1.ListRunsResponse.runs:type_name -> rowel.v1.CommandRun
+	113, // 86: rowel.v1.CommandRun.call:type_name -> rowel.v1.CommandCall
+	114, // 87: rowel.v1.StatusResponse.members:type_name -> rowel.v1.MemberStatus
+	89,  // 88: rowel.v1.StatusResponse.jobs:type_name -> rowel.v1.StatusResponse.JobsEntry
+	90,  // 89: rowel.v1.StatusResponse.nodes:type_name -> rowel.v1.StatusResponse.NodesEntry
+	84,  // 90: rowel.v1.StatusResponse.policy:type_name -> rowel.v1.PolicyStatus
+	105, // 91: rowel.v1.StatusResponse.started_at:type_name -> google.protobuf.Timestamp
+	75,  // 92: rowel.v1.StatusResponse.caller:type_name -> rowel.v1.CallerStatus
+	79,  // 93: rowel.v1.StatusResponse.statistics:type_name -> rowel.v1.ControllerStatistics
+	115, // 94: rowel.v1.StatusResponse.agent_settings:type_name -> rowel.v1.AgentSettings
+	116, // 95: rowel.v1.StatusResponse.certificates:type_name -> rowel.v1.CertificateSummary
+	91,  // 96: rowel.v1.ControllerStatistics.jobs_ended:type_name -> rowel.v1.ControllerStatistics.JobsEndedEntry
+	80,  // 97: rowel.v1.ControllerStatistics.calls:type_name -> rowel.v1.CallStatistics
+	105, // 98: rowel.v1.ControllerStatistics.reset_at:type_name -> google.protobuf.Timestamp
+	105, // 99: rowel.v1.EventsRequest.after:type_name -> google.protobuf.Timestamp
+	83,  // 100: rowel.v1.EventsResponse.events:type_name -> rowel.v1.Event
+	105, // 101: rowel.v1.Event.at:type_name -> google.protobuf.Timestamp
+	56,  // 102: rowel.v1.ListNodesResponse.LoadsEntry.value:type_name -> rowel.v1.NodeLoad
+	0,   // 103: rowel.v1.JobService.Submit:input_type -> rowel.v1.SubmitRequest
+	3,   // 104: rowel.v1.JobService.SubmitEach:input_type -> rowel.v1.SubmitEachRequest
+	6,   // 105: rowel.v1.JobService.List:input_type -> rowel.v1.ListJobsRequest
+	9,   // 106: rowel.v1.JobService.Get:input_type -> rowel.v1.GetJobRequest
+	11,  // 107: rowel.v1.JobService.Cancel:input_type -> rowel.v1.CancelRequest
+	13,  // 108: rowel.v1.JobService.Hold:input_type -> rowel.v1.HoldRequest
+	14,  // 109: rowel.v1.JobService.Release:input_type -> rowel.v1.ReleaseRequest
+	15,  // 110: rowel.v1.JobService.Requeue:input_type -> rowel.v1.RequeueRequest
+	16,  // 111: rowel.v1.JobService.Update:input_type -> rowel.v1.UpdateRequest
+	17,  // 112: rowel.v1.JobService.Suspend:input_type -> rowel.v1.SuspendJobsRequest
+	18,  // 113: rowel.v1.JobService.Resume:input_type -> rowel.v1.ResumeJobsRequest
+	19,  // 114: rowel.v1.JobService.Signal:input_type -> rowel.v1.SignalJobsRequest
+	22,  // 115: rowel.v1.JobService.Wait:input_type -> rowel.v1.WaitRequest
+	24,  // 116: rowel.v1.JobService.Logs:input_type -> rowel.v1.LogsRequest
+	26,  // 117: rowel.v1.JobService.PostSteps:input_type -> rowel.v1.PostStepsRequest
+	28,  // 118: rowel.v1.JobService.FollowSteps:input_type -> rowel.v1.FollowStepsRequest
+	29,  // 119: rowel.v1.JobService.History:input_type -> rowel.v1.HistoryRequest
+	32,  // 120: rowel.v1.JobService.Ended:input_type -> rowel.v1.EndedRequest
+	34,  // 121: rowel.v1.JobService.Report:input_type -> rowel.v1.ReportRequest
+	39,  // 122: rowel.v1.JobService.Explain:input_type -> rowel.v1.ExplainRequest
+	46,  // 123: rowel.v1.JobService.Expected:input_type -> rowel.v1.ExpectedRequest
+	49,  // 124: rowel.v1.JobService.Priorities:input_type -> rowel.v1.PrioritiesRequest
+	44,  // 125: rowel.v1.JobChangeService.LastChange:input_type -> rowel.v1.LastChangeRequest
+	53,  // 126: rowel.v1.NodeService.List:input_type -> rowel.v1.ListNodesRequest
+	57,  // 127: rowel.v1.NodeService.Get:input_type -> rowel.v1.GetNodeRequest
+	59,  // 128: rowel.v1.NodeService.Drain:input_type -> rowel.v1.DrainRequest
+	70,  // 129: rowel.v1.NodeService.Resume:input_type -> rowel.v1.ResumeRequest
+	72,  // 130: rowel.v1.NodeAdminService.Remove:input_type -> rowel.v1.RemoveNodesRequest
+	61,  // 131: rowel.v1.NodePowerService.Reboot:input_type -> rowel.v1.RebootNodesRequest
+	63,  // 132: rowel.v1.AutomationService.Power:input_type -> rowel.v1.PowerNodesRequest
+	65,  // 133: rowel.v1.AutomationService.ListRuns:input_type -> rowel.v1.ListRunsRequest
+	68,  // 134: rowel.v1.AutomationService.ControlRuns:input_type -> rowel.v1.ControlRunsRequest
+	74,  // 135: rowel.v1.ClusterService.Status:input_type -> rowel.v1.StatusRequest
+	81,  // 136: rowel.v1.ClusterService.Events:input_type -> rowel.v1.EventsRequest
+	77,  // 137: rowel.v1.StatisticsService.Reset:input_type -> rowel.v1.ResetStatisticsRequest
+	2,   // 138: rowel.v1.JobService.Submit:output_type -> rowel.v1.SubmitResponse
+	4,   // 139: rowel.v1.JobService.SubmitEach:output_type -> rowel.v1.SubmitEachResponse
+	7,   // 140: rowel.v1.JobService.List:output_type -> rowel.v1.ListJobsResponse
+	10,  // 141: rowel.v1.JobService.Get:output_type -> rowel.v1.GetJobResponse
+	12,  // 142: rowel.v1.JobService.Cancel:output_type -> rowel.v1.CancelResponse
+	20,  // 143: rowel.v1.JobService.Hold:output_type -> rowel.v1.ControlResponse
+	20,  // 144: rowel.v1.JobService.Release:output_type -> rowel.v1.ControlResponse
+	20,  // 145: rowel.v1.JobService.Requeue:output_type -> rowel.v1.ControlResponse
+	20,  // 146: rowel.v1.JobService.Update:output_type -> rowel.v1.ControlResponse
+	20,  // 147: rowel.v1.JobService.Suspend:output_type -> rowel.v1.ControlResponse
+	20,  // 148: rowel.v1.JobService.Resume:output_type -> rowel.v1.ControlResponse
+	20,  // 149: rowel.v1.JobService.Signal:output_type -> rowel.v1.ControlResponse
+	23,  // 150: rowel.v1.JobService.Wait:output_type -> rowel.v1.WaitResponse
+	25,  // 151: rowel.v1.JobService.Logs:output_type -> rowel.v1.LogsResponse
+	27,  // 152: rowel.v1.JobService.PostSteps:output_type -> rowel.v1.PostStepsResponse
+	104, // 153: rowel.v1.JobService.FollowSteps:output_type -> rowel.v1.StepMessage
+	31,  // 154: rowel.v1.JobService.History:output_type -> rowel.v1.HistoryResponse
+	33,  // 155: rowel.v1.JobService.Ended:output_type -> rowel.v1.EndedResponse
+	35,  // 156: rowel.v1.JobService.Report:output_type -> rowel.v1.ReportResponse
+	40,  // 157: rowel.v1.JobService.Explain:output_type -> rowel.v1.ExplainResponse
+	47,  // 158: rowel.v1.JobService.Expected:output_type -> rowel.v1.ExpectedResponse
+	50,  // 159: rowel.v1.JobService.Priorities:output_type -> rowel.v1.PrioritiesResponse
+	45,  // 160: rowel.v1.JobChangeService.LastChange:output_type -> rowel.v1.LastChangeResponse
+	54,  // 161: rowel.v1.NodeService.List:output_type -> rowel.v1.ListNodesResponse
+	58,  // 162: rowel.v1.NodeService.Get:output_type -> rowel.v1.GetNodeResponse
+	60,  // 163: rowel.v1.NodeService.Drain:output_type -> rowel.v1.DrainResponse
+	71,  // 164: rowel.v1.NodeService.Resume:output_type -> rowel.v1.ResumeResponse
+	73,  // 165: rowel.v1.NodeAdminService.Remove:output_type -> rowel.v1.RemoveNodesResponse
+	62,  // 166: rowel.v1.NodePowerService.Reboot:output_type -> rowel.v1.RebootNodesResponse
+	64,  // 167: rowel.v1.AutomationService.Power:output_type -> rowel.v1.PowerNodesResponse
+	66,  // 168: rowel.v1.AutomationService.ListRuns:output_type -> rowel.v1.ListRunsResponse
+	69,  // 169: rowel.v1.AutomationService.ControlRuns:output_type -> rowel.v1.ControlRunsResponse
+	76,  // 170: rowel.v1.ClusterService.Status:output_type -> rowel.v1.StatusResponse
+	82,  // 171: rowel.v1.ClusterService.Events:output_type -> rowel.v1.EventsResponse
+	78,  // 172: rowel.v1.StatisticsService.Reset:output_type -> rowel.v1.ResetStatisticsResponse
+	138, // [138:173] is the sub-list for method output_type
+	103, // [103:138] is the sub-list for method input_type
+	103, // [103:103] is the sub-list for extension type_name
+	103, // [103:103] is the sub-list for extension extendee
+	0,   // [0:103] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_api_proto_init() }

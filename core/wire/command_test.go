@@ -90,6 +90,7 @@ func examples(t testing.TB) map[string]core.Command {
 		"report_failures": core.ReportFailures{Attempts: []core.FailingAttempt{
 			{Job: 1, Attempt: 2, Failure: &core.Failure{First: core.TaskFailure{Task: 3, Node: "n2", ExitCode: 7}, OutputOffset: 9}},
 		}},
+		"continue_backlog":   core.ContinueBacklog{},
 		"record_mail":        core.RecordMail{Index: 7},
 		"publish_settings":   core.PublishSettings{Seen: 2, ID: "id", Text: "log {}", Rollback: true, By: "root"},
 		"put_feed":           core.PutFeed{Name: "racks", SHA256: "ab", Upload: "u", Content: []byte("r1"), By: "ann"},

@@ -406,6 +406,15 @@ func FromRoutine(v core.Routine) (m *Routine) {
 	return m
 }
 
+// FromSelectionCursor returns the protobuf form of v.
+func FromSelectionCursor(v core.SelectionCursor) (m *SelectionCursor) {
+	if v != (core.SelectionCursor{}) {
+		m = new(SelectionCursor)
+		encodeSelectionCursor(m, &v)
+	}
+	return m
+}
+
 // FromShadowFindings returns the protobuf form of v.
 func FromShadowFindings(v core.ShadowFindings) (m *ShadowFindings) {
 	m = new(ShadowFindings)
@@ -891,6 +900,14 @@ func ToRoutine(m *Routine) (v core.Routine) {
 	return v
 }
 
+// ToSelectionCursor is the inverse of [FromSelectionCursor].
+func ToSelectionCursor(m *SelectionCursor) (v core.SelectionCursor) {
+	if m != nil {
+		decodeSelectionCursor(&v, m)
+	}
+	return v
+}
+
 // ToShadowFindings is the inverse of [FromShadowFindings].
 func ToShadowFindings(m *ShadowFindings) (v core.ShadowFindings) {
 	decodeShadowFindings(&v, m)
@@ -1286,6 +1303,10 @@ func decodeAwaited(v *core.Awaited, m *Awaited) (err error) {
 	if v.From, err = ToTime(m.From); err != nil {
 		return err
 	}
+	v.Compared = m.Compared
+	if v.Passed, err = toIndexSet(m.Passed); err != nil {
+		return err
+	}
 	return nil
 }
 
@@ -1302,6 +1323,12 @@ func decodeAwaits(v *core.Awaits, m *Awaits) (err error) {
 		}
 	}
 	v.Never = m.Never
+	if v.Ready, err = toIndexSet(m.Ready); err != nil {
+		return err
+	}
+	if v.Doomed, err = toIndexSet(m.Doomed); err != nil {
+		return err
+	}
 	return nil
 }
 
@@ -1379,6 +1406,13 @@ func decodeCancelJobs(v *core.CancelJobs, m *CancelJobs) (err error) {
 		return err
 	}
 	v.JobSelection.Owner = m.Owner
+	if v.JobSelection.Elements, err = toIndexSet(m.Elements); err != nil {
+		return err
+	}
+	v.JobSelection.Candidates = m.Candidates
+	if m.From != nil {
+		decodeSelectionCursor(&v.JobSelection.From, m.From)
+	}
 	return nil
 }
 
@@ -1498,6 +1532,12 @@ func decodeCommandOutcome(v *core.CommandOutcome, m *CommandOutcome) {
 	if m.Faults != nil {
 		v.Faults = new(core.NodeFaults)
 		decodeNodeFaults(v.Faults, m.Faults)
+	}
+}
+
+func decodeContinueBacklog(v *core.ContinueBacklog, m *ContinueBacklog) {
+	if m == nil {
+		m = new(ContinueBacklog)
 	}
 }
 
@@ -1877,6 +1917,22 @@ func decodeForget(v *core.Forget, m *Forget) (err error) {
 		return err
 	}
 	v.HistoryIndex = m.HistoryIndex
+	if m.From != nil {
+		if err = decodeForgetCursor(&v.From, m.From); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func decodeForgetCursor(v *core.ForgetCursor, m *ForgetCursor) (err error) {
+	if m == nil {
+		m = new(ForgetCursor)
+	}
+	if v.EndedAt, err = ToTime(m.EndedAt); err != nil {
+		return err
+	}
+	v.Job = core.JobID(m.Job)
 	return nil
 }
 
@@ -2263,6 +2319,13 @@ func decodeJobSelection(v *core.JobSelection, m *JobSelection) (err error) {
 		return err
 	}
 	v.Owner = m.Owner
+	if v.Elements, err = toIndexSet(m.Elements); err != nil {
+		return err
+	}
+	v.Candidates = m.Candidates
+	if m.From != nil {
+		decodeSelectionCursor(&v.From, m.From)
+	}
 	return nil
 }
 
@@ -3323,6 +3386,17 @@ func decodeSealSeeds(v *core.SealSeeds, m *SealSeeds) {
 	v.By = m.By
 }
 
+func decodeSelectionCursor(v *core.SelectionCursor, m *SelectionCursor) {
+	if m == nil {
+		m = new(SelectionCursor)
+	}
+	v.Ref = m.Ref
+	v.Key = m.Key
+	v.Active = m.Active
+	v.Accepted = m.Accepted
+	v.Refused = core.JobID(m.Refused)
+}
+
 func decodeShadowFinding(v *core.ShadowFinding, m *ShadowFinding) {
 	if m == nil {
 		m = new(ShadowFinding)
@@ -4074,6 +4148,8 @@ func encodeAwaited(m *Awaited, v *core.Awaited) {
 	m.Dependency = new(Dependency)
 	encodeDependency(m.Dependency, &v.Dependency)
 	m.From = FromTime(v.From)
+	m.Compared = v.Compared
+	m.Passed = fromIndexSet(v.Passed)
 }
 
 func encodeAwaits(m *Awaits, v *core.Awaits) {
@@ -4085,6 +4161,8 @@ func encodeAwaits(m *Awaits, v *core.Awaits) {
 		encodeAwaited(m.List[i], &v.List[i])
 	}
 	m.Never = v.Never
+	m.Ready = fromIndexSet(v.Ready)
+	m.Doomed = fromIndexSet(v.Doomed)
 }
 
 func encodeBackupStatus(m *BackupStatus, v *core.BackupStatus) {
@@ -4137,6 +4215,12 @@ func encodeCancelJobs(m *CancelJobs, v *core.CancelJobs) (err error) {
 		return err
 	}
 	m.Owner = v.JobSelection.Owner
+	m.Elements = fromIndexSet(v.JobSelection.Elements)
+	m.Candidates = v.JobSelection.Candidates
+	if v.JobSelection.From != (core.SelectionCursor{}) {
+		m.From = new(SelectionCursor)
+		encodeSelectionCursor(m.From, &v.JobSelection.From)
+	}
 	return nil
 }
 
@@ -4229,6 +4313,9 @@ func encodeCommandOutcome(m *CommandOutcome, v *core.CommandOutcome) {
 		m.Faults = new(NodeFaults)
 		encodeNodeFaults(m.Faults, v.Faults)
 	}
+}
+
+func encodeContinueBacklog(m *ContinueBacklog, v *core.ContinueBacklog) {
 }
 
 func encodeControlRuns(m *ControlRuns, v *core.ControlRuns) {
@@ -4492,10 +4579,19 @@ func encodeFinishCalls(m *FinishCalls, v *core.FinishCalls) {
 func encodeForget(m *Forget, v *core.Forget) (err error) {
 	m.EndedBefore = FromTime(v.EndedBefore)
 	m.HistoryIndex = v.HistoryIndex
+	if v.From != (core.ForgetCursor{}) {
+		m.From = new(ForgetCursor)
+		encodeForgetCursor(m.From, &v.From)
+	}
 	if err = afterEncodeForget(m, v); err != nil {
 		return err
 	}
 	return nil
+}
+
+func encodeForgetCursor(m *ForgetCursor, v *core.ForgetCursor) {
+	m.EndedAt = FromTime(v.EndedAt)
+	m.Job = uint64(v.Job)
 }
 
 func encodeFormerAccount(m *FormerAccount, v *core.FormerAccount) {
@@ -4783,6 +4879,12 @@ func encodeJobSelection(m *JobSelection, v *core.JobSelection) (err error) {
 		return err
 	}
 	m.Owner = v.Owner
+	m.Elements = fromIndexSet(v.Elements)
+	m.Candidates = v.Candidates
+	if v.From != (core.SelectionCursor{}) {
+		m.From = new(SelectionCursor)
+		encodeSelectionCursor(m.From, &v.From)
+	}
 	return nil
 }
 
@@ -5586,6 +5688,14 @@ func encodeSealSeeds(m *SealSeeds, v *core.SealSeeds) {
 	m.By = v.By
 }
 
+func encodeSelectionCursor(m *SelectionCursor, v *core.SelectionCursor) {
+	m.Ref = v.Ref
+	m.Key = v.Key
+	m.Active = v.Active
+	m.Accepted = v.Accepted
+	m.Refused = uint64(v.Refused)
+}
+
 func encodeShadowFinding(m *ShadowFinding, v *core.ShadowFinding) {
 	m.At = FromTime(v.At)
 	m.Outcome = v.Outcome
@@ -6052,6 +6162,11 @@ func fromCommandKind(command core.Command) (kind isCommand_Kind, err error) {
 		m.ClearPluginState = new(ClearPluginState)
 		encodeClearPluginState(m.ClearPluginState, &v)
 		kind = m
+	case core.ContinueBacklog:
+		m := new(Command_ContinueBacklog)
+		m.ContinueBacklog = new(ContinueBacklog)
+		encodeContinueBacklog(m.ContinueBacklog, &v)
+		kind = m
 	case core.ControlRuns:
 		m := new(Command_ControlRuns)
 		m.ControlRuns = new(ControlRuns)
@@ -6369,6 +6484,10 @@ func toCommandKind(kind isCommand_Kind) (command core.Command, err error) {
 	case *Command_ClearPluginState:
 		var v core.ClearPluginState
 		decodeClearPluginState(&v, m.ClearPluginState)
+		command = v
+	case *Command_ContinueBacklog:
+		var v core.ContinueBacklog
+		decodeContinueBacklog(&v, m.ContinueBacklog)
 		command = v
 	case *Command_ControlRuns:
 		var v core.ControlRuns

@@ -124,6 +124,9 @@ var dispensable = map[protoreflect.FullName]bool{
 
 	"rowel.v1.Payload.groups": true, // the job gets the groups that its node finds
 
+	"rowel.v1.JobSelection.candidates": true, // without these two, the references count as the user's
+	"rowel.v1.CancelJobs.candidates":   true,
+
 	"rowel.v1.NodeFault.closed": true, // every fault counts as a broken node
 
 	"rowel.v1.Token.acts_for": true, // the token has the rights that its user had in 0.4.0

@@ -158,6 +158,7 @@ type Command struct {
 	//	*Command_PublishSettings
 	//	*Command_RecordMail
 	//	*Command_ReportFailures
+	//	*Command_ContinueBacklog
 	Kind          isCommand_Kind  `protobuf_oneof:"kind"`
 	Event         *AuditEvent     `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"`     // audit event of the command; not set: it is not audited
 	Receipt       *ReceiptRequest `protobuf:"bytes,81,opt,name=receipt,proto3" json:"receipt,omitempty"` // not set: the command leaves no receipt
@@ -725,6 +726,15 @@ func (x *Command) GetReportFailures() *ReportFailures {
 	return nil
 }
 
+func (x *Command) GetContinueBacklog() *ContinueBacklog {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_ContinueBacklog); ok {
+			return x.ContinueBacklog
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -982,6 +992,10 @@ type Command_ReportFailures struct {
 	ReportFailures *ReportFailures `protobuf:"bytes,172,opt,name=report_failures,json=reportFailures,proto3,oneof"`
 }
 
+type Command_ContinueBacklog struct {
+	ContinueBacklog *ContinueBacklog `protobuf:"bytes,180,opt,name=continue_backlog,json=continueBacklog,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -1097,6 +1111,8 @@ func (*Command_PublishSettings) isCommand_Kind() {}
 func (*Command_RecordMail) isCommand_Kind() {}
 
 func (*Command_ReportFailures) isCommand_Kind() {}
+
+func (*Command_ContinueBacklog) isCommand_Kind() {}
 
 // The update or the submission of an automation's action.
 type ActionDraft struct {
@@ -2675,6 +2691,9 @@ type CancelJobs struct {
 	By            string                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
 	Filter        *JobFilter             `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
 	Owner         *uint32                `protobuf:"varint,4,opt,name=owner,proto3,oneof" json:"owner,omitempty"`
+	Elements      []*IndexRange          `protobuf:"bytes,5,rep,name=elements,proto3" json:"elements,omitempty"`
+	Candidates    bool                   `protobuf:"varint,6,opt,name=candidates,proto3" json:"candidates,omitempty"`
+	From          *SelectionCursor       `protobuf:"bytes,7,opt,name=from,proto3" json:"from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2735,6 +2754,27 @@ func (x *CancelJobs) GetOwner() uint32 {
 		return *x.Owner
 	}
 	return 0
+}
+
+func (x *CancelJobs) GetElements() []*IndexRange {
+	if x != nil {
+		return x.Elements
+	}
+	return nil
+}
+
+func (x *CancelJobs) GetCandidates() bool {
+	if x != nil {
+		return x.Candidates
+	}
+	return false
+}
+
+func (x *CancelJobs) GetFrom() *SelectionCursor {
+	if x != nil {
+		return x.From
+	}
+	return nil
 }
 
 type HoldJobs struct {
@@ -5042,6 +5082,7 @@ type Forget struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	EndedBefore   *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=ended_before,json=endedBefore,proto3" json:"ended_before,omitempty"`
 	HistoryIndex  uint64                 `protobuf:"varint,2,opt,name=history_index,json=historyIndex,proto3" json:"history_index,omitempty"`
+	From          *ForgetCursor          `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5090,6 +5131,101 @@ func (x *Forget) GetHistoryIndex() uint64 {
 	return 0
 }
 
+func (x *Forget) GetFrom() *ForgetCursor {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+type ForgetCursor struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	EndedAt       *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=ended_at,json=endedAt,proto3" json:"ended_at,omitempty"`
+	Job           uint64                 `protobuf:"varint,2,opt,name=job,proto3" json:"job,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgetCursor) Reset() {
+	*x = ForgetCursor{}
+	mi := &file_core_wire_log_proto_msgTypes[58]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgetCursor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgetCursor) ProtoMessage() {}
+
+func (x *ForgetCursor) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[58]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgetCursor.ProtoReflect.Descriptor instead.
+func (*ForgetCursor) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+}
+
+func (x *ForgetCursor) GetEndedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndedAt
+	}
+	return nil
+}
+
+func (x *ForgetCursor) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+type ContinueBacklog struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ContinueBacklog) Reset() {
+	*x = ContinueBacklog{}
+	mi := &file_core_wire_log_proto_msgTypes[59]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ContinueBacklog) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ContinueBacklog) ProtoMessage() {}
+
+func (x *ContinueBacklog) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[59]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ContinueBacklog.ProtoReflect.Descriptor instead.
+func (*ContinueBacklog) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
+}
+
 type RecordMail struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
@@ -5100,7 +5236,7 @@ type RecordMail struct {
 
 func (x *RecordMail) Reset() {
 	*x = RecordMail{}
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5112,7 +5248,7 @@ func (x *RecordMail) String() string {
 func (*RecordMail) ProtoMessage() {}
 
 func (x *RecordMail) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5125,7 +5261,7 @@ func (x *RecordMail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordMail.ProtoReflect.Descriptor instead.
 func (*RecordMail) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RecordMail) GetIndex() uint64 {
@@ -5151,7 +5287,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5163,7 +5299,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5176,7 +5312,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -5202,7 +5338,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5214,7 +5350,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5227,7 +5363,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -5297,7 +5433,7 @@ type RecoverJobs struct {
 
 func (x *RecoverJobs) Reset() {
 	*x = RecoverJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5309,7 +5445,7 @@ func (x *RecoverJobs) String() string {
 func (*RecoverJobs) ProtoMessage() {}
 
 func (x *RecoverJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5322,7 +5458,7 @@ func (x *RecoverJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverJobs.ProtoReflect.Descriptor instead.
 func (*RecoverJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RecoverJobs) GetRecords() []byte {
@@ -5351,7 +5487,7 @@ type RecalledSuspension struct {
 
 func (x *RecalledSuspension) Reset() {
 	*x = RecalledSuspension{}
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5363,7 +5499,7 @@ func (x *RecalledSuspension) String() string {
 func (*RecalledSuspension) ProtoMessage() {}
 
 func (x *RecalledSuspension) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5376,7 +5512,7 @@ func (x *RecalledSuspension) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecalledSuspension.ProtoReflect.Descriptor instead.
 func (*RecalledSuspension) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RecalledSuspension) GetJob() uint64 {
@@ -5411,7 +5547,7 @@ type FormerAccount struct {
 
 func (x *FormerAccount) Reset() {
 	*x = FormerAccount{}
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5423,7 +5559,7 @@ func (x *FormerAccount) String() string {
 func (*FormerAccount) ProtoMessage() {}
 
 func (x *FormerAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5436,7 +5572,7 @@ func (x *FormerAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerAccount.ProtoReflect.Descriptor instead.
 func (*FormerAccount) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *FormerAccount) GetName() string {
@@ -5470,7 +5606,7 @@ type Rebuild struct {
 
 func (x *Rebuild) Reset() {
 	*x = Rebuild{}
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5482,7 +5618,7 @@ func (x *Rebuild) String() string {
 func (*Rebuild) ProtoMessage() {}
 
 func (x *Rebuild) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5495,7 +5631,7 @@ func (x *Rebuild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebuild.ProtoReflect.Descriptor instead.
 func (*Rebuild) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Rebuild) GetClusterId() string {
@@ -5570,7 +5706,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5582,7 +5718,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5595,7 +5731,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RecordBackup) GetHost() string {
@@ -5667,7 +5803,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5679,7 +5815,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5692,7 +5828,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *BackupStatus) GetIntervalNanoseconds() int64 {
@@ -5784,7 +5920,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5796,7 +5932,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5809,7 +5945,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -5857,7 +5993,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5869,7 +6005,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5882,7 +6018,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -5982,6 +6118,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_ExternalJob
 	//	*SnapshotRecord_PendingDrain
 	//	*SnapshotRecord_JobTable
+	//	*SnapshotRecord_Task
 	//	*SnapshotRecord_End
 	Kind          isSnapshotRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
@@ -5990,7 +6127,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6002,7 +6139,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6015,7 +6152,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -6340,6 +6477,15 @@ func (x *SnapshotRecord) GetJobTable() *JobTable {
 	return nil
 }
 
+func (x *SnapshotRecord) GetTask() *StoredTask {
+	if x != nil {
+		if x, ok := x.Kind.(*SnapshotRecord_Task); ok {
+			return x.Task
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotEnd {
 	if x != nil {
 		if x, ok := x.Kind.(*SnapshotRecord_End); ok {
@@ -6493,6 +6639,10 @@ type SnapshotRecord_JobTable struct {
 	JobTable *JobTable `protobuf:"bytes,160,opt,name=job_table,json=jobTable,proto3,oneof"`
 }
 
+type SnapshotRecord_Task struct {
+	Task *StoredTask `protobuf:"bytes,180,opt,name=task,proto3,oneof"`
+}
+
 type SnapshotRecord_End struct {
 	End *SnapshotEnd `protobuf:"bytes,7,opt,name=end,proto3,oneof"`
 }
@@ -6567,6 +6717,8 @@ func (*SnapshotRecord_PendingDrain) isSnapshotRecord_Kind() {}
 
 func (*SnapshotRecord_JobTable) isSnapshotRecord_Kind() {}
 
+func (*SnapshotRecord_Task) isSnapshotRecord_Kind() {}
+
 func (*SnapshotRecord_End) isSnapshotRecord_Kind() {}
 
 type SnapshotHeader struct {
@@ -6594,7 +6746,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6606,7 +6758,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6619,7 +6771,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -6757,7 +6909,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[71]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6769,7 +6921,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[71]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6782,7 +6934,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{71}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -6848,7 +7000,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[72]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6860,7 +7012,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[72]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6873,7 +7025,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{72}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -6912,6 +7064,107 @@ func (x *StoredCertificate) GetRetired() bool {
 }
 
 // The agent process that was connected when its node was removed.
+// Work that an entry had no room for.
+type StoredTask struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          uint32                 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Job           uint64                 `protobuf:"varint,2,opt,name=job,proto3" json:"job,omitempty"`
+	Key           uint64                 `protobuf:"varint,3,opt,name=key,proto3" json:"key,omitempty"`
+	Turn          uint64                 `protobuf:"varint,4,opt,name=turn,proto3" json:"turn,omitempty"`
+	NextKey       uint64                 `protobuf:"varint,5,opt,name=next_key,json=nextKey,proto3" json:"next_key,omitempty"`
+	NextJob       uint64                 `protobuf:"varint,6,opt,name=next_job,json=nextJob,proto3" json:"next_job,omitempty"`
+	Name          string                 `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`
+	Commands      [][]byte               `protobuf:"bytes,8,rep,name=commands,proto3" json:"commands,omitempty"` // encoded Commands
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredTask) Reset() {
+	*x = StoredTask{}
+	mi := &file_core_wire_log_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredTask) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredTask) ProtoMessage() {}
+
+func (x *StoredTask) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredTask.ProtoReflect.Descriptor instead.
+func (*StoredTask) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{75}
+}
+
+func (x *StoredTask) GetKind() uint32 {
+	if x != nil {
+		return x.Kind
+	}
+	return 0
+}
+
+func (x *StoredTask) GetJob() uint64 {
+	if x != nil {
+		return x.Job
+	}
+	return 0
+}
+
+func (x *StoredTask) GetKey() uint64 {
+	if x != nil {
+		return x.Key
+	}
+	return 0
+}
+
+func (x *StoredTask) GetTurn() uint64 {
+	if x != nil {
+		return x.Turn
+	}
+	return 0
+}
+
+func (x *StoredTask) GetNextKey() uint64 {
+	if x != nil {
+		return x.NextKey
+	}
+	return 0
+}
+
+func (x *StoredTask) GetNextJob() uint64 {
+	if x != nil {
+		return x.NextJob
+	}
+	return 0
+}
+
+func (x *StoredTask) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *StoredTask) GetCommands() [][]byte {
+	if x != nil {
+		return x.Commands
+	}
+	return nil
+}
+
 type StoredEviction struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
@@ -6922,7 +7175,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[73]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6934,7 +7187,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[73]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6947,7 +7200,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{73}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -6976,7 +7229,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[74]
+	mi := &file_core_wire_log_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6988,7 +7241,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[74]
+	mi := &file_core_wire_log_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7001,7 +7254,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{74}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -7040,7 +7293,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[75]
+	mi := &file_core_wire_log_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7052,7 +7305,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[75]
+	mi := &file_core_wire_log_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7065,7 +7318,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{75}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -7124,7 +7377,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[76]
+	mi := &file_core_wire_log_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7136,7 +7389,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[76]
+	mi := &file_core_wire_log_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7149,7 +7402,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{76}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -7199,7 +7452,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[77]
+	mi := &file_core_wire_log_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7211,7 +7464,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[77]
+	mi := &file_core_wire_log_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7224,7 +7477,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{77}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -7259,7 +7512,7 @@ type StoredRequest struct {
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[78]
+	mi := &file_core_wire_log_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7271,7 +7524,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[78]
+	mi := &file_core_wire_log_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7284,7 +7537,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{78}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -7319,7 +7572,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[79]
+	mi := &file_core_wire_log_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7331,7 +7584,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[79]
+	mi := &file_core_wire_log_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7344,7 +7597,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{79}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -7365,7 +7618,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[80]
+	mi := &file_core_wire_log_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7377,7 +7630,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[80]
+	mi := &file_core_wire_log_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7390,7 +7643,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{80}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -7427,7 +7680,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[81]
+	mi := &file_core_wire_log_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7439,7 +7692,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[81]
+	mi := &file_core_wire_log_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7452,7 +7705,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{81}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -7496,7 +7749,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[82]
+	mi := &file_core_wire_log_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7508,7 +7761,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[82]
+	mi := &file_core_wire_log_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7521,7 +7774,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{82}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -7568,7 +7821,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xd7\x1c\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xa0\x1d\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -7645,7 +7898,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x10publish_settings\x18\xaa\x01 \x01(\v2\x19.rowel.v1.PublishSettingsH\x00R\x0fpublishSettings\x128\n" +
 	"\vrecord_mail\x18\xab\x01 \x01(\v2\x14.rowel.v1.RecordMailH\x00R\n" +
 	"recordMail\x12D\n" +
-	"\x0freport_failures\x18\xac\x01 \x01(\v2\x18.rowel.v1.ReportFailuresH\x00R\x0ereportFailures\x12*\n" +
+	"\x0freport_failures\x18\xac\x01 \x01(\v2\x18.rowel.v1.ReportFailuresH\x00R\x0ereportFailures\x12G\n" +
+	"\x10continue_backlog\x18\xb4\x01 \x01(\v2\x19.rowel.v1.ContinueBacklogH\x00R\x0fcontinueBacklog\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05event\x122\n" +
 	"\areceipt\x18Q \x01(\v2\x18.rowel.v1.ReceiptRequestR\areceipt\x12-\n" +
 	"\x06drafts\x18R \x03(\v2\x15.rowel.v1.ActionDraftR\x06draftsB\x06\n" +
@@ -7781,13 +8035,18 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x11RepeatedVariables\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\rR\x03job\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\rR\x05first\x12\x14\n" +
-	"\x05count\x18\x03 \x01(\rR\x05count\"\x94\x01\n" +
+	"\x05count\x18\x03 \x01(\rR\x05count\"\x95\x02\n" +
 	"\n" +
 	"CancelJobs\x12$\n" +
 	"\x04refs\x18\x01 \x03(\v2\x10.rowel.v1.JobRefR\x04refs\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12+\n" +
 	"\x06filter\x18\x03 \x01(\v2\x13.rowel.v1.JobFilterR\x06filter\x12\x19\n" +
-	"\x05owner\x18\x04 \x01(\rH\x00R\x05owner\x88\x01\x01B\b\n" +
+	"\x05owner\x18\x04 \x01(\rH\x00R\x05owner\x88\x01\x01\x120\n" +
+	"\belements\x18\x05 \x03(\v2\x14.rowel.v1.IndexRangeR\belements\x12\x1e\n" +
+	"\n" +
+	"candidates\x18\x06 \x01(\bR\n" +
+	"candidates\x12-\n" +
+	"\x04from\x18\a \x01(\v2\x19.rowel.v1.SelectionCursorR\x04fromB\b\n" +
 	"\x06_owner\"Z\n" +
 	"\bHoldJobs\x12*\n" +
 	"\x04jobs\x18\x01 \x01(\v2\x16.rowel.v1.JobSelectionR\x04jobs\x12\x12\n" +
@@ -7989,10 +8248,15 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"ClaimNodes\x12\x14\n" +
 	"\x05check\x18\x01 \x01(\tR\x05check\x12\x14\n" +
-	"\x05nodes\x18\x02 \x03(\tR\x05nodes\"l\n" +
+	"\x05nodes\x18\x02 \x03(\tR\x05nodes\"\x98\x01\n" +
 	"\x06Forget\x12=\n" +
 	"\fended_before\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\vendedBefore\x12#\n" +
-	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\"T\n" +
+	"\rhistory_index\x18\x02 \x01(\x04R\fhistoryIndex\x12*\n" +
+	"\x04from\x18\x03 \x01(\v2\x16.rowel.v1.ForgetCursorR\x04from\"W\n" +
+	"\fForgetCursor\x125\n" +
+	"\bended_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aendedAt\x12\x10\n" +
+	"\x03job\x18\x02 \x01(\x04R\x03job\"\x11\n" +
+	"\x0fContinueBacklog\"T\n" +
 	"\n" +
 	"RecordMail\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x120\n" +
@@ -8066,7 +8330,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\acluster\x18\x05 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\tR\aversion\x12#\n" +
 	"\rfeature_level\x18\a \x01(\rR\ffeatureLevel\x12\x1a\n" +
-	"\breplaces\x18\b \x01(\tR\breplaces\"\xa4\x0e\n" +
+	"\breplaces\x18\b \x01(\tR\breplaces\"\xd1\x0e\n" +
 	"\x0eSnapshotRecord\x122\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.rowel.v1.SnapshotHeaderH\x00R\x06header\x12*\n" +
 	"\x06member\x18\x02 \x01(\v2\x10.rowel.v1.MemberH\x00R\x06member\x12*\n" +
@@ -8107,7 +8371,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"ended_call\x18y \x01(\v2\x15.rowel.v1.CommandCallH\x00R\tendedCall\x12;\n" +
 	"\fexternal_job\x18\x8c\x01 \x01(\v2\x15.rowel.v1.ExternalJobH\x00R\vexternalJob\x128\n" +
 	"\rpending_drain\x18\x96\x01 \x01(\v2\x10.rowel.v1.OutageH\x00R\fpendingDrain\x122\n" +
-	"\tjob_table\x18\xa0\x01 \x01(\v2\x12.rowel.v1.JobTableH\x00R\bjobTable\x12)\n" +
+	"\tjob_table\x18\xa0\x01 \x01(\v2\x12.rowel.v1.JobTableH\x00R\bjobTable\x12+\n" +
+	"\x04task\x18\xb4\x01 \x01(\v2\x14.rowel.v1.StoredTaskH\x00R\x04task\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
 	"\x04kind\"\xd1\x05\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
@@ -8143,7 +8408,17 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\ffirst_serial\x18\x02 \x01(\tR\vfirstSerial\x12\x14\n" +
 	"\x05token\x18\x03 \x01(\tR\x05token\x12,\n" +
 	"\x12enrolled_unix_nano\x18\x04 \x01(\x03R\x10enrolledUnixNano\x12\x18\n" +
-	"\aretired\x18\x05 \x01(\bR\aretired\":\n" +
+	"\aretired\x18\x05 \x01(\bR\aretired\"\xbe\x01\n" +
+	"\n" +
+	"StoredTask\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x10\n" +
+	"\x03job\x18\x02 \x01(\x04R\x03job\x12\x10\n" +
+	"\x03key\x18\x03 \x01(\x04R\x03key\x12\x12\n" +
+	"\x04turn\x18\x04 \x01(\x04R\x04turn\x12\x19\n" +
+	"\bnext_key\x18\x05 \x01(\x04R\anextKey\x12\x19\n" +
+	"\bnext_job\x18\x06 \x01(\x04R\anextJob\x12\x12\n" +
+	"\x04name\x18\a \x01(\tR\x04name\x12\x1a\n" +
+	"\bcommands\x18\b \x03(\fR\bcommands\":\n" +
 	"\x0eStoredEviction\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\"z\n" +
@@ -8209,7 +8484,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -8269,94 +8544,98 @@ var (
 		(*FailingAttempt)(nil),        // 55: rowel.v1.FailingAttempt
 		(*ClaimNodes)(nil),            // 56: rowel.v1.ClaimNodes
 		(*Forget)(nil),                // 57: rowel.v1.Forget
-		(*RecordMail)(nil),            // 58: rowel.v1.RecordMail
-		(*AnnounceMember)(nil),        // 59: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 60: rowel.v1.RestoreState
-		(*RecoverJobs)(nil),           // 61: rowel.v1.RecoverJobs
-		(*RecalledSuspension)(nil),    // 62: rowel.v1.RecalledSuspension
-		(*FormerAccount)(nil),         // 63: rowel.v1.FormerAccount
-		(*Rebuild)(nil),               // 64: rowel.v1.Rebuild
-		(*RecordBackup)(nil),          // 65: rowel.v1.RecordBackup
-		(*BackupStatus)(nil),          // 66: rowel.v1.BackupStatus
-		(*ReplaceSpec)(nil),           // 67: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 68: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 69: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 70: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 71: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 72: rowel.v1.StoredCertificate
-		(*StoredEviction)(nil),        // 73: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 74: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 75: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 76: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 77: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 78: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 79: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 80: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 81: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 82: rowel.v1.ResetUsage
-		nil,                           // 83: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 84: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 85: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 86: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 87: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 88: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 89: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 90: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 91: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 92: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 93: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 94: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 95: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 96: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 97: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 98: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 99: rowel.v1.WantNodes
-		(*PowerNodes)(nil),            // 100: rowel.v1.PowerNodes
-		(*ControlRuns)(nil),           // 101: rowel.v1.ControlRuns
-		(*ImportUsage)(nil),           // 102: rowel.v1.ImportUsage
-		(*PublishSettings)(nil),       // 103: rowel.v1.PublishSettings
-		(*AuditEvent)(nil),            // 104: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 105: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 106: rowel.v1.Token
-		(*Certificate)(nil),           // 107: rowel.v1.Certificate
-		(*Revocation)(nil),            // 108: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 109: rowel.v1.JobSpec
-		(*Payload)(nil),               // 110: rowel.v1.Payload
-		(*StateChange)(nil),           // 111: rowel.v1.StateChange
-		(*IndexRange)(nil),            // 112: rowel.v1.IndexRange
-		(*timestamppb.Timestamp)(nil), // 113: google.protobuf.Timestamp
-		(*JobRef)(nil),                // 114: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 115: rowel.v1.JobFilter
-		(*JobSelection)(nil),          // 116: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 117: rowel.v1.JobChanges
-		(*CodedMessage)(nil),          // 118: rowel.v1.CodedMessage
-		JobState(0),                   // 119: rowel.v1.JobState
-		(*Usage)(nil),                 // 120: rowel.v1.Usage
-		(*Counters)(nil),              // 121: rowel.v1.Counters
-		(*Failure)(nil),               // 122: rowel.v1.Failure
-		(*StepRecord)(nil),            // 123: rowel.v1.StepRecord
-		(*Resources)(nil),             // 124: rowel.v1.Resources
-		(*Member)(nil),                // 125: rowel.v1.Member
-		(*Node)(nil),                  // 126: rowel.v1.Node
-		(*Job)(nil),                   // 127: rowel.v1.Job
-		(*Plugin)(nil),                // 128: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 129: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 130: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 131: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 132: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 133: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 134: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 135: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 136: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 137: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 138: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 139: rowel.v1.Allowance
-		(*Outage)(nil),                // 140: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 141: rowel.v1.StoredReceipt
-		(*SharedSettings)(nil),        // 142: rowel.v1.SharedSettings
-		(*StepBatch)(nil),             // 143: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 144: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 145: rowel.v1.EditedBlock
+		(*ForgetCursor)(nil),          // 58: rowel.v1.ForgetCursor
+		(*ContinueBacklog)(nil),       // 59: rowel.v1.ContinueBacklog
+		(*RecordMail)(nil),            // 60: rowel.v1.RecordMail
+		(*AnnounceMember)(nil),        // 61: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 62: rowel.v1.RestoreState
+		(*RecoverJobs)(nil),           // 63: rowel.v1.RecoverJobs
+		(*RecalledSuspension)(nil),    // 64: rowel.v1.RecalledSuspension
+		(*FormerAccount)(nil),         // 65: rowel.v1.FormerAccount
+		(*Rebuild)(nil),               // 66: rowel.v1.Rebuild
+		(*RecordBackup)(nil),          // 67: rowel.v1.RecordBackup
+		(*BackupStatus)(nil),          // 68: rowel.v1.BackupStatus
+		(*ReplaceSpec)(nil),           // 69: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 70: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 71: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 72: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 73: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 74: rowel.v1.StoredCertificate
+		(*StoredTask)(nil),            // 75: rowel.v1.StoredTask
+		(*StoredEviction)(nil),        // 76: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 77: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 78: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 79: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 80: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 81: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 82: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 83: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 84: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 85: rowel.v1.ResetUsage
+		nil,                           // 86: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 87: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 88: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 89: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 90: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 91: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 92: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 93: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 94: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 95: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 96: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 97: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 98: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 99: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 100: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 101: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 102: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 103: rowel.v1.PowerNodes
+		(*ControlRuns)(nil),           // 104: rowel.v1.ControlRuns
+		(*ImportUsage)(nil),           // 105: rowel.v1.ImportUsage
+		(*PublishSettings)(nil),       // 106: rowel.v1.PublishSettings
+		(*AuditEvent)(nil),            // 107: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 108: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 109: rowel.v1.Token
+		(*Certificate)(nil),           // 110: rowel.v1.Certificate
+		(*Revocation)(nil),            // 111: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 112: rowel.v1.JobSpec
+		(*Payload)(nil),               // 113: rowel.v1.Payload
+		(*StateChange)(nil),           // 114: rowel.v1.StateChange
+		(*IndexRange)(nil),            // 115: rowel.v1.IndexRange
+		(*timestamppb.Timestamp)(nil), // 116: google.protobuf.Timestamp
+		(*JobRef)(nil),                // 117: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 118: rowel.v1.JobFilter
+		(*SelectionCursor)(nil),       // 119: rowel.v1.SelectionCursor
+		(*JobSelection)(nil),          // 120: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 121: rowel.v1.JobChanges
+		(*CodedMessage)(nil),          // 122: rowel.v1.CodedMessage
+		JobState(0),                   // 123: rowel.v1.JobState
+		(*Usage)(nil),                 // 124: rowel.v1.Usage
+		(*Counters)(nil),              // 125: rowel.v1.Counters
+		(*Failure)(nil),               // 126: rowel.v1.Failure
+		(*StepRecord)(nil),            // 127: rowel.v1.StepRecord
+		(*Resources)(nil),             // 128: rowel.v1.Resources
+		(*Member)(nil),                // 129: rowel.v1.Member
+		(*Node)(nil),                  // 130: rowel.v1.Node
+		(*Job)(nil),                   // 131: rowel.v1.Job
+		(*Plugin)(nil),                // 132: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 133: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 134: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 135: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 136: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 137: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 138: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 139: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 140: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 141: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 142: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 143: rowel.v1.Allowance
+		(*Outage)(nil),                // 144: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 145: rowel.v1.StoredReceipt
+		(*SharedSettings)(nil),        // 146: rowel.v1.SharedSettings
+		(*StepBatch)(nil),             // 147: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 148: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 149: rowel.v1.EditedBlock
 	}
 )
 
@@ -8369,25 +8648,25 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	48,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
 	50,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
 	57,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	59,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	61,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
 	26,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
 	27,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
 	28,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
 	31,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	84,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	85,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	86,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	87,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	88,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	89,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	90,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	91,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	92,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	93,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	94,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	95,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	60,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	67,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	87,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	88,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	89,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	90,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	91,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	92,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	93,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	94,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	95,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	96,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	97,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	98,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	62,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	69,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
 	29,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
 	30,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
 	52,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
@@ -8402,172 +8681,178 @@ var file_core_wire_log_proto_depIdxs = []int32{
 	7,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	8,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	9,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	96,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	97,  // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	98,  // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	99,  // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	80,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	82,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	100, // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
-	101, // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
+	99,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	100, // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	101, // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	102, // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	83,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	85,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	103, // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
+	104, // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
 	23,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
-	102, // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
+	105, // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
 	14,  // 51: rowel.v1.Command.put_job_table:type_name -> rowel.v1.PutJobTable
-	61,  // 52: rowel.v1.Command.recover_jobs:type_name -> rowel.v1.RecoverJobs
-	65,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
+	63,  // 52: rowel.v1.Command.recover_jobs:type_name -> rowel.v1.RecoverJobs
+	67,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
 	49,  // 54: rowel.v1.Command.update_nodes:type_name -> rowel.v1.UpdateNodes
-	103, // 55: rowel.v1.Command.publish_settings:type_name -> rowel.v1.PublishSettings
-	58,  // 56: rowel.v1.Command.record_mail:type_name -> rowel.v1.RecordMail
+	106, // 55: rowel.v1.Command.publish_settings:type_name -> rowel.v1.PublishSettings
+	60,  // 56: rowel.v1.Command.record_mail:type_name -> rowel.v1.RecordMail
 	54,  // 57: rowel.v1.Command.report_failures:type_name -> rowel.v1.ReportFailures
-	104, // 58: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	105, // 59: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
-	2,   // 60: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
-	31,  // 61: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
-	11,  // 62: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
-	106, // 63: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	107, // 64: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	107, // 65: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	107, // 66: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	108, // 67: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	104, // 68: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	109, // 69: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	110, // 70: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	13,  // 71: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
-	11,  // 72: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
-	12,  // 73: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
-	111, // 74: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
-	11,  // 75: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	24,  // 76: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	111, // 77: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	112, // 78: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
-	112, // 79: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
-	112, // 80: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
-	112, // 81: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
-	113, // 82: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
-	112, // 83: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
-	113, // 84: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
-	20,  // 85: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
-	18,  // 86: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
-	112, // 87: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
-	113, // 88: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
-	113, // 89: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
-	113, // 90: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
-	113, // 91: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
-	17,  // 92: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
-	11,  // 93: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
-	22,  // 94: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
-	113, // 95: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
-	17,  // 96: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
-	21,  // 97: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
-	17,  // 98: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
-	114, // 99: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	115, // 100: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	116, // 101: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	116, // 102: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	116, // 103: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	116, // 104: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	116, // 105: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	111, // 106: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	116, // 107: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	117, // 108: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	32,  // 109: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	37,  // 110: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	40,  // 111: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	36,  // 112: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	35,  // 113: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	111, // 114: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	34,  // 115: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
-	113, // 116: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	39,  // 117: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	37,  // 118: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	39,  // 119: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	38,  // 120: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	118, // 121: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
-	42,  // 122: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	119, // 123: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	113, // 124: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	120, // 125: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	121, // 126: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
-	122, // 127: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
-	123, // 128: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	45,  // 129: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	45,  // 130: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
-	120, // 131: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	121, // 132: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
-	83,  // 133: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	124, // 134: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	47,  // 135: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	51,  // 136: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	113, // 137: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	53,  // 138: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	55,  // 139: rowel.v1.ReportFailures.attempts:type_name -> rowel.v1.FailingAttempt
-	122, // 140: rowel.v1.FailingAttempt.failure:type_name -> rowel.v1.Failure
-	113, // 141: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	113, // 142: rowel.v1.RecordMail.until:type_name -> google.protobuf.Timestamp
-	125, // 143: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	62,  // 144: rowel.v1.RecoverJobs.suspensions:type_name -> rowel.v1.RecalledSuspension
-	113, // 145: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
-	113, // 146: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
-	113, // 147: rowel.v1.Rebuild.at:type_name -> google.protobuf.Timestamp
-	113, // 148: rowel.v1.Rebuild.first_at:type_name -> google.protobuf.Timestamp
-	64,  // 149: rowel.v1.Rebuild.previous:type_name -> rowel.v1.Rebuild
-	113, // 150: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
-	113, // 151: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
-	113, // 152: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
-	113, // 153: rowel.v1.BackupStatus.lacked_at:type_name -> google.protobuf.Timestamp
-	70,  // 154: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	125, // 155: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	71,  // 156: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	75,  // 157: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	126, // 158: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	127, // 159: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	127, // 160: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	76,  // 161: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	78,  // 162: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	128, // 163: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	129, // 164: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	130, // 165: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	131, // 166: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	132, // 167: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	106, // 168: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	104, // 169: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	35,  // 170: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	133, // 171: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	134, // 172: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	135, // 173: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	74,  // 174: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	72,  // 175: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	108, // 176: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	73,  // 177: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	136, // 178: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	137, // 179: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	138, // 180: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	139, // 181: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	81,  // 182: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	140, // 183: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	141, // 184: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	138, // 185: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 186: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	140, // 187: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 188: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	79,  // 189: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 190: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	64,  // 191: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
-	66,  // 192: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
-	19,  // 193: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
-	142, // 194: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
-	63,  // 195: rowel.v1.SnapshotHeader.former_accounts:type_name -> rowel.v1.FormerAccount
-	107, // 196: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	143, // 197: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	110, // 198: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	77,  // 199: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	144, // 200: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	145, // 201: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	202, // [202:202] is the sub-list for method output_type
-	202, // [202:202] is the sub-list for method input_type
-	202, // [202:202] is the sub-list for extension type_name
-	202, // [202:202] is the sub-list for extension extendee
-	0,   // [0:202] is the sub-list for field type_name
+	59,  // 58: rowel.v1.Command.continue_backlog:type_name -> rowel.v1.ContinueBacklog
+	107, // 59: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	108, // 60: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	2,   // 61: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
+	31,  // 62: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
+	11,  // 63: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
+	109, // 64: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	110, // 65: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	110, // 66: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	110, // 67: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	111, // 68: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	107, // 69: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	112, // 70: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	113, // 71: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	13,  // 72: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
+	11,  // 73: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
+	12,  // 74: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
+	114, // 75: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
+	11,  // 76: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	24,  // 77: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	114, // 78: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	115, // 79: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
+	115, // 80: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
+	115, // 81: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
+	115, // 82: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
+	116, // 83: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
+	115, // 84: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
+	116, // 85: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
+	20,  // 86: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
+	18,  // 87: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
+	115, // 88: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
+	116, // 89: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
+	116, // 90: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
+	116, // 91: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
+	116, // 92: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
+	17,  // 93: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
+	11,  // 94: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
+	22,  // 95: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
+	116, // 96: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
+	17,  // 97: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
+	21,  // 98: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
+	17,  // 99: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
+	117, // 100: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	118, // 101: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	115, // 102: rowel.v1.CancelJobs.elements:type_name -> rowel.v1.IndexRange
+	119, // 103: rowel.v1.CancelJobs.from:type_name -> rowel.v1.SelectionCursor
+	120, // 104: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	120, // 105: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	120, // 106: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	120, // 107: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	120, // 108: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	114, // 109: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	120, // 110: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	121, // 111: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	32,  // 112: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	37,  // 113: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	40,  // 114: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	36,  // 115: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	35,  // 116: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	114, // 117: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	34,  // 118: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
+	116, // 119: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	39,  // 120: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	37,  // 121: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	39,  // 122: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	38,  // 123: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	122, // 124: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	42,  // 125: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	123, // 126: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	116, // 127: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	124, // 128: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	125, // 129: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
+	126, // 130: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
+	127, // 131: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	45,  // 132: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	45,  // 133: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
+	124, // 134: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	125, // 135: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
+	86,  // 136: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	128, // 137: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	47,  // 138: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	51,  // 139: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	116, // 140: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	53,  // 141: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	55,  // 142: rowel.v1.ReportFailures.attempts:type_name -> rowel.v1.FailingAttempt
+	126, // 143: rowel.v1.FailingAttempt.failure:type_name -> rowel.v1.Failure
+	116, // 144: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	58,  // 145: rowel.v1.Forget.from:type_name -> rowel.v1.ForgetCursor
+	116, // 146: rowel.v1.ForgetCursor.ended_at:type_name -> google.protobuf.Timestamp
+	116, // 147: rowel.v1.RecordMail.until:type_name -> google.protobuf.Timestamp
+	129, // 148: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	64,  // 149: rowel.v1.RecoverJobs.suspensions:type_name -> rowel.v1.RecalledSuspension
+	116, // 150: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
+	116, // 151: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
+	116, // 152: rowel.v1.Rebuild.at:type_name -> google.protobuf.Timestamp
+	116, // 153: rowel.v1.Rebuild.first_at:type_name -> google.protobuf.Timestamp
+	66,  // 154: rowel.v1.Rebuild.previous:type_name -> rowel.v1.Rebuild
+	116, // 155: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
+	116, // 156: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
+	116, // 157: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
+	116, // 158: rowel.v1.BackupStatus.lacked_at:type_name -> google.protobuf.Timestamp
+	72,  // 159: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	129, // 160: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	73,  // 161: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	78,  // 162: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	130, // 163: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	131, // 164: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	131, // 165: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	79,  // 166: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	81,  // 167: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	132, // 168: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	133, // 169: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	134, // 170: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	135, // 171: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	136, // 172: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	109, // 173: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	107, // 174: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	35,  // 175: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	137, // 176: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	138, // 177: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	139, // 178: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	77,  // 179: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	74,  // 180: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	111, // 181: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	76,  // 182: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	140, // 183: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	141, // 184: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	142, // 185: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	143, // 186: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	84,  // 187: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	144, // 188: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	145, // 189: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	142, // 190: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	17,  // 191: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	144, // 192: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 193: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	75,  // 194: rowel.v1.SnapshotRecord.task:type_name -> rowel.v1.StoredTask
+	82,  // 195: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	16,  // 196: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	66,  // 197: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	68,  // 198: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	19,  // 199: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	146, // 200: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
+	65,  // 201: rowel.v1.SnapshotHeader.former_accounts:type_name -> rowel.v1.FormerAccount
+	110, // 202: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	147, // 203: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	113, // 204: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	80,  // 205: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	148, // 206: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	149, // 207: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	208, // [208:208] is the sub-list for method output_type
+	208, // [208:208] is the sub-list for method input_type
+	208, // [208:208] is the sub-list for extension type_name
+	208, // [208:208] is the sub-list for extension extendee
+	0,   // [0:208] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -8645,9 +8930,10 @@ func file_core_wire_log_proto_init() {
 		(*Command_PublishSettings)(nil),
 		(*Command_RecordMail)(nil),
 		(*Command_ReportFailures)(nil),
+		(*Command_ContinueBacklog)(nil),
 	}
 	file_core_wire_log_proto_msgTypes[25].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[69].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[71].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -8683,6 +8969,7 @@ func file_core_wire_log_proto_init() {
 		(*SnapshotRecord_ExternalJob)(nil),
 		(*SnapshotRecord_PendingDrain)(nil),
 		(*SnapshotRecord_JobTable)(nil),
+		(*SnapshotRecord_Task)(nil),
 		(*SnapshotRecord_End)(nil),
 	}
 	type x struct{}
@@ -8691,7 +8978,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   84,
+			NumMessages:   87,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

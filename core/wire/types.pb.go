@@ -1280,7 +1280,9 @@ func (x *Dependency) GetDelaySeconds() uint64 {
 type Awaits struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	List          []*Awaited             `protobuf:"bytes,1,rep,name=list,proto3" json:"list,omitempty"`
-	Never         bool                   `protobuf:"varint,2,opt,name=never,proto3" json:"never,omitempty"` // they can never be satisfied
+	Never         bool                   `protobuf:"varint,2,opt,name=never,proto3" json:"never,omitempty"`  // they can never be satisfied
+	Ready         []*IndexRange          `protobuf:"bytes,3,rep,name=ready,proto3" json:"ready,omitempty"`   // unstarted elements whose aftercorr dependencies are satisfied
+	Doomed        []*IndexRange          `protobuf:"bytes,4,rep,name=doomed,proto3" json:"doomed,omitempty"` // unstarted elements whose aftercorr dependencies can never be satisfied
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1329,10 +1331,26 @@ func (x *Awaits) GetNever() bool {
 	return false
 }
 
+func (x *Awaits) GetReady() []*IndexRange {
+	if x != nil {
+		return x.Ready
+	}
+	return nil
+}
+
+func (x *Awaits) GetDoomed() []*IndexRange {
+	if x != nil {
+		return x.Doomed
+	}
+	return nil
+}
+
 type Awaited struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Dependency    *Dependency            `protobuf:"bytes,1,opt,name=dependency,proto3" json:"dependency,omitempty"`
-	From          *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"` // time at which it is satisfied; not set: unknown
+	From          *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`          // time at which it is satisfied; not set: unknown
+	Compared      bool                   `protobuf:"varint,3,opt,name=compared,proto3" json:"compared,omitempty"` // for aftercorr: the counterparts that had ended before were taken into account
+	Passed        []*IndexRange          `protobuf:"bytes,4,rep,name=passed,proto3" json:"passed,omitempty"`      // for aftercorr: elements that are left to the other aftercorr dependencies
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1377,6 +1395,20 @@ func (x *Awaited) GetDependency() *Dependency {
 func (x *Awaited) GetFrom() *timestamppb.Timestamp {
 	if x != nil {
 		return x.From
+	}
+	return nil
+}
+
+func (x *Awaited) GetCompared() bool {
+	if x != nil {
+		return x.Compared
+	}
+	return false
+}
+
+func (x *Awaited) GetPassed() []*IndexRange {
+	if x != nil {
+		return x.Passed
 	}
 	return nil
 }
@@ -3766,7 +3798,10 @@ type JobSelection struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Refs          []*JobRef              `protobuf:"bytes,1,rep,name=refs,proto3" json:"refs,omitempty"`
 	Filter        *JobFilter             `protobuf:"bytes,2,opt,name=filter,proto3" json:"filter,omitempty"`
-	Owner         *uint32                `protobuf:"varint,3,opt,name=owner,proto3,oneof" json:"owner,omitempty"` // only this UID's jobs may be changed; set by the controller
+	Owner         *uint32                `protobuf:"varint,3,opt,name=owner,proto3,oneof" json:"owner,omitempty"`     // only this UID's jobs may be changed; set by the controller
+	Elements      []*IndexRange          `protobuf:"bytes,4,rep,name=elements,proto3" json:"elements,omitempty"`      // of the one array in refs; set by the controller
+	Candidates    bool                   `protobuf:"varint,5,opt,name=candidates,proto3" json:"candidates,omitempty"` // refs only say where the filter matches; set by the controller
+	From          *SelectionCursor       `protobuf:"bytes,6,opt,name=from,proto3" json:"from,omitempty"`              // set by the controller
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3822,6 +3857,104 @@ func (x *JobSelection) GetOwner() uint32 {
 	return 0
 }
 
+func (x *JobSelection) GetElements() []*IndexRange {
+	if x != nil {
+		return x.Elements
+	}
+	return nil
+}
+
+func (x *JobSelection) GetCandidates() bool {
+	if x != nil {
+		return x.Candidates
+	}
+	return false
+}
+
+func (x *JobSelection) GetFrom() *SelectionCursor {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+// Where a command about many jobs has stopped. Only controllers use it.
+type SelectionCursor struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ref           uint32                 `protobuf:"varint,1,opt,name=ref,proto3" json:"ref,omitempty"`
+	Key           uint64                 `protobuf:"varint,2,opt,name=key,proto3" json:"key,omitempty"`
+	Active        bool                   `protobuf:"varint,3,opt,name=active,proto3" json:"active,omitempty"`
+	Accepted      bool                   `protobuf:"varint,4,opt,name=accepted,proto3" json:"accepted,omitempty"`
+	Refused       uint64                 `protobuf:"varint,5,opt,name=refused,proto3" json:"refused,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SelectionCursor) Reset() {
+	*x = SelectionCursor{}
+	mi := &file_core_wire_types_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SelectionCursor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SelectionCursor) ProtoMessage() {}
+
+func (x *SelectionCursor) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_types_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SelectionCursor.ProtoReflect.Descriptor instead.
+func (*SelectionCursor) Descriptor() ([]byte, []int) {
+	return file_core_wire_types_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *SelectionCursor) GetRef() uint32 {
+	if x != nil {
+		return x.Ref
+	}
+	return 0
+}
+
+func (x *SelectionCursor) GetKey() uint64 {
+	if x != nil {
+		return x.Key
+	}
+	return 0
+}
+
+func (x *SelectionCursor) GetActive() bool {
+	if x != nil {
+		return x.Active
+	}
+	return false
+}
+
+func (x *SelectionCursor) GetAccepted() bool {
+	if x != nil {
+		return x.Accepted
+	}
+	return false
+}
+
+func (x *SelectionCursor) GetRefused() uint64 {
+	if x != nil {
+		return x.Refused
+	}
+	return 0
+}
+
 type Dependencies struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	List          []*Dependency          `protobuf:"bytes,1,rep,name=list,proto3" json:"list,omitempty"`
@@ -3832,7 +3965,7 @@ type Dependencies struct {
 
 func (x *Dependencies) Reset() {
 	*x = Dependencies{}
-	mi := &file_core_wire_types_proto_msgTypes[34]
+	mi := &file_core_wire_types_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3844,7 +3977,7 @@ func (x *Dependencies) String() string {
 func (*Dependencies) ProtoMessage() {}
 
 func (x *Dependencies) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[34]
+	mi := &file_core_wire_types_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3857,7 +3990,7 @@ func (x *Dependencies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Dependencies.ProtoReflect.Descriptor instead.
 func (*Dependencies) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Dependencies) GetList() []*Dependency {
@@ -3908,7 +4041,7 @@ type JobChanges struct {
 
 func (x *JobChanges) Reset() {
 	*x = JobChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[35]
+	mi := &file_core_wire_types_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3920,7 +4053,7 @@ func (x *JobChanges) String() string {
 func (*JobChanges) ProtoMessage() {}
 
 func (x *JobChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[35]
+	mi := &file_core_wire_types_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3933,7 +4066,7 @@ func (x *JobChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobChanges.ProtoReflect.Descriptor instead.
 func (*JobChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *JobChanges) GetName() string {
@@ -4133,7 +4266,7 @@ type SizeChanges struct {
 
 func (x *SizeChanges) Reset() {
 	*x = SizeChanges{}
-	mi := &file_core_wire_types_proto_msgTypes[36]
+	mi := &file_core_wire_types_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4145,7 +4278,7 @@ func (x *SizeChanges) String() string {
 func (*SizeChanges) ProtoMessage() {}
 
 func (x *SizeChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[36]
+	mi := &file_core_wire_types_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4158,7 +4291,7 @@ func (x *SizeChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SizeChanges.ProtoReflect.Descriptor instead.
 func (*SizeChanges) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *SizeChanges) GetNodes() uint32 {
@@ -4270,7 +4403,7 @@ type Outage struct {
 
 func (x *Outage) Reset() {
 	*x = Outage{}
-	mi := &file_core_wire_types_proto_msgTypes[37]
+	mi := &file_core_wire_types_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4282,7 +4415,7 @@ func (x *Outage) String() string {
 func (*Outage) ProtoMessage() {}
 
 func (x *Outage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[37]
+	mi := &file_core_wire_types_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4295,7 +4428,7 @@ func (x *Outage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outage.ProtoReflect.Descriptor instead.
 func (*Outage) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Outage) GetNumber() uint64 {
@@ -4373,7 +4506,7 @@ type AgentSettings struct {
 
 func (x *AgentSettings) Reset() {
 	*x = AgentSettings{}
-	mi := &file_core_wire_types_proto_msgTypes[38]
+	mi := &file_core_wire_types_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4385,7 +4518,7 @@ func (x *AgentSettings) String() string {
 func (*AgentSettings) ProtoMessage() {}
 
 func (x *AgentSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_types_proto_msgTypes[38]
+	mi := &file_core_wire_types_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4398,7 +4531,7 @@ func (x *AgentSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentSettings.ProtoReflect.Descriptor instead.
 func (*AgentSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_types_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_types_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *AgentSettings) GetKillWaitSeconds() uint32 {
@@ -4570,15 +4703,19 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"Dependency\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12 \n" +
 	"\x02on\x18\x02 \x01(\v2\x10.rowel.v1.JobRefR\x02on\x12#\n" +
-	"\rdelay_seconds\x18\x03 \x01(\x04R\fdelaySeconds\"E\n" +
+	"\rdelay_seconds\x18\x03 \x01(\x04R\fdelaySeconds\"\x9f\x01\n" +
 	"\x06Awaits\x12%\n" +
 	"\x04list\x18\x01 \x03(\v2\x11.rowel.v1.AwaitedR\x04list\x12\x14\n" +
-	"\x05never\x18\x02 \x01(\bR\x05never\"o\n" +
+	"\x05never\x18\x02 \x01(\bR\x05never\x12*\n" +
+	"\x05ready\x18\x03 \x03(\v2\x14.rowel.v1.IndexRangeR\x05ready\x12,\n" +
+	"\x06doomed\x18\x04 \x03(\v2\x14.rowel.v1.IndexRangeR\x06doomed\"\xb9\x01\n" +
 	"\aAwaited\x124\n" +
 	"\n" +
 	"dependency\x18\x01 \x01(\v2\x14.rowel.v1.DependencyR\n" +
 	"dependency\x12.\n" +
-	"\x04from\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04from\"o\n" +
+	"\x04from\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04from\x12\x1a\n" +
+	"\bcompared\x18\x03 \x01(\bR\bcompared\x12,\n" +
+	"\x06passed\x18\x04 \x03(\v2\x14.rowel.v1.IndexRangeR\x06passed\"o\n" +
 	"\aPayload\x12\x16\n" +
 	"\x06script\x18\x01 \x01(\fR\x06script\x12\x12\n" +
 	"\x04argv\x18\x02 \x03(\tR\x04argv\x12 \n" +
@@ -4832,12 +4969,23 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\baccounts\x18\x05 \x03(\tR\baccounts\x12\x10\n" +
 	"\x03qos\x18\x06 \x03(\tR\x03qos\x12\x14\n" +
 	"\x05nodes\x18\a \x03(\tR\x05nodes\x12\"\n" +
-	"\freservations\x18\b \x03(\tR\freservations\"\x86\x01\n" +
+	"\freservations\x18\b \x03(\tR\freservations\"\x87\x02\n" +
 	"\fJobSelection\x12$\n" +
 	"\x04refs\x18\x01 \x03(\v2\x10.rowel.v1.JobRefR\x04refs\x12+\n" +
 	"\x06filter\x18\x02 \x01(\v2\x13.rowel.v1.JobFilterR\x06filter\x12\x19\n" +
-	"\x05owner\x18\x03 \x01(\rH\x00R\x05owner\x88\x01\x01B\b\n" +
-	"\x06_owner\"O\n" +
+	"\x05owner\x18\x03 \x01(\rH\x00R\x05owner\x88\x01\x01\x120\n" +
+	"\belements\x18\x04 \x03(\v2\x14.rowel.v1.IndexRangeR\belements\x12\x1e\n" +
+	"\n" +
+	"candidates\x18\x05 \x01(\bR\n" +
+	"candidates\x12-\n" +
+	"\x04from\x18\x06 \x01(\v2\x19.rowel.v1.SelectionCursorR\x04fromB\b\n" +
+	"\x06_owner\"\x83\x01\n" +
+	"\x0fSelectionCursor\x12\x10\n" +
+	"\x03ref\x18\x01 \x01(\rR\x03ref\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\x04R\x03key\x12\x16\n" +
+	"\x06active\x18\x03 \x01(\bR\x06active\x12\x1a\n" +
+	"\baccepted\x18\x04 \x01(\bR\baccepted\x12\x18\n" +
+	"\arefused\x18\x05 \x01(\x04R\arefused\"O\n" +
 	"\fDependencies\x12(\n" +
 	"\x04list\x18\x01 \x03(\v2\x14.rowel.v1.DependencyR\x04list\x12\x15\n" +
 	"\x06any_of\x18\x02 \x01(\bR\x05anyOf\"\xb7\t\n" +
@@ -4980,7 +5128,7 @@ func file_core_wire_types_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_types_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 42)
+	file_core_wire_types_proto_msgTypes  = make([]protoimpl.MessageInfo, 43)
 	file_core_wire_types_proto_goTypes   = []any{
 		JobState(0),                   // 0: rowel.v1.JobState
 		(*Resources)(nil),             // 1: rowel.v1.Resources
@@ -5017,17 +5165,18 @@ var (
 		(*JobRef)(nil),                // 32: rowel.v1.JobRef
 		(*JobFilter)(nil),             // 33: rowel.v1.JobFilter
 		(*JobSelection)(nil),          // 34: rowel.v1.JobSelection
-		(*Dependencies)(nil),          // 35: rowel.v1.Dependencies
-		(*JobChanges)(nil),            // 36: rowel.v1.JobChanges
-		(*SizeChanges)(nil),           // 37: rowel.v1.SizeChanges
-		(*Outage)(nil),                // 38: rowel.v1.Outage
-		(*AgentSettings)(nil),         // 39: rowel.v1.AgentSettings
-		nil,                           // 40: rowel.v1.Node.LabelsEntry
-		nil,                           // 41: rowel.v1.CheckValues.NodeEntry
-		nil,                           // 42: rowel.v1.JobValues.ValuesEntry
-		(*timestamppb.Timestamp)(nil), // 43: google.protobuf.Timestamp
-		(*CodedMessage)(nil),          // 44: rowel.v1.CodedMessage
-		(*durationpb.Duration)(nil),   // 45: google.protobuf.Duration
+		(*SelectionCursor)(nil),       // 35: rowel.v1.SelectionCursor
+		(*Dependencies)(nil),          // 36: rowel.v1.Dependencies
+		(*JobChanges)(nil),            // 37: rowel.v1.JobChanges
+		(*SizeChanges)(nil),           // 38: rowel.v1.SizeChanges
+		(*Outage)(nil),                // 39: rowel.v1.Outage
+		(*AgentSettings)(nil),         // 40: rowel.v1.AgentSettings
+		nil,                           // 41: rowel.v1.Node.LabelsEntry
+		nil,                           // 42: rowel.v1.CheckValues.NodeEntry
+		nil,                           // 43: rowel.v1.JobValues.ValuesEntry
+		(*timestamppb.Timestamp)(nil), // 44: google.protobuf.Timestamp
+		(*CodedMessage)(nil),          // 45: rowel.v1.CodedMessage
+		(*durationpb.Duration)(nil),   // 46: google.protobuf.Duration
 	}
 )
 
@@ -5035,85 +5184,90 @@ var file_core_wire_types_proto_depIdxs = []int32{
 	2,  // 0: rowel.v1.ArraySpec.indices:type_name -> rowel.v1.IndexRange
 	3,  // 1: rowel.v1.JobSpec.array:type_name -> rowel.v1.ArraySpec
 	5,  // 2: rowel.v1.JobSpec.terms:type_name -> rowel.v1.Terms
-	43, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
-	43, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
+	44, // 3: rowel.v1.Terms.begin:type_name -> google.protobuf.Timestamp
+	44, // 4: rowel.v1.Terms.end:type_name -> google.protobuf.Timestamp
 	8,  // 5: rowel.v1.Terms.dependencies:type_name -> rowel.v1.Dependency
 	7,  // 6: rowel.v1.Terms.layout:type_name -> rowel.v1.CPULayout
 	6,  // 7: rowel.v1.Terms.unscaled:type_name -> rowel.v1.Unscaled
 	32, // 8: rowel.v1.Dependency.on:type_name -> rowel.v1.JobRef
 	10, // 9: rowel.v1.Awaits.list:type_name -> rowel.v1.Awaited
-	8,  // 10: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
-	43, // 11: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
-	1,  // 12: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
-	17, // 13: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
-	18, // 14: rowel.v1.Placement.counters:type_name -> rowel.v1.Counters
-	4,  // 15: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
-	0,  // 16: rowel.v1.Job.state:type_name -> rowel.v1.JobState
-	2,  // 17: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
-	12, // 18: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
-	43, // 19: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
-	43, // 20: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
-	43, // 21: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
-	9,  // 22: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
-	17, // 23: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
-	43, // 24: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
-	0,  // 25: rowel.v1.Job.result:type_name -> rowel.v1.JobState
-	43, // 26: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
-	24, // 27: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
-	43, // 28: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
-	43, // 29: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
-	44, // 30: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
-	16, // 31: rowel.v1.Job.held_end:type_name -> rowel.v1.HeldEnd
-	43, // 32: rowel.v1.Job.grace_since:type_name -> google.protobuf.Timestamp
-	43, // 33: rowel.v1.Job.grace_until:type_name -> google.protobuf.Timestamp
-	4,  // 34: rowel.v1.Job.next_spec:type_name -> rowel.v1.JobSpec
-	43, // 35: rowel.v1.Job.accrues_at:type_name -> google.protobuf.Timestamp
-	14, // 36: rowel.v1.Job.failure:type_name -> rowel.v1.Failure
-	44, // 37: rowel.v1.Job.rerun:type_name -> rowel.v1.CodedMessage
-	15, // 38: rowel.v1.Failure.first:type_name -> rowel.v1.TaskFailure
-	44, // 39: rowel.v1.Failure.verdict:type_name -> rowel.v1.CodedMessage
-	43, // 40: rowel.v1.TaskFailure.at:type_name -> google.protobuf.Timestamp
-	43, // 41: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
-	43, // 42: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
-	19, // 43: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
-	40, // 44: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
-	1,  // 45: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
-	1,  // 46: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
-	43, // 47: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
-	43, // 48: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
-	25, // 49: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
-	27, // 50: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
-	22, // 51: rowel.v1.Node.power:type_name -> rowel.v1.Power
-	43, // 52: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
-	21, // 53: rowel.v1.Node.notes:type_name -> rowel.v1.NodeNotes
-	43, // 54: rowel.v1.Node.resume_at:type_name -> google.protobuf.Timestamp
-	26, // 55: rowel.v1.Node.faults:type_name -> rowel.v1.FaultRecord
-	43, // 56: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
-	23, // 57: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
-	43, // 58: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
-	43, // 59: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
-	43, // 60: rowel.v1.FaultRecord.last_at:type_name -> google.protobuf.Timestamp
-	43, // 61: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
-	45, // 62: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
-	45, // 63: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
-	29, // 64: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
-	41, // 65: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
-	30, // 66: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
-	42, // 67: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
-	0,  // 68: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
-	32, // 69: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
-	33, // 70: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
-	8,  // 71: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
-	35, // 72: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
-	37, // 73: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
-	43, // 74: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
-	43, // 75: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
-	1,  // 76: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
-	77, // [77:77] is the sub-list for method output_type
-	77, // [77:77] is the sub-list for method input_type
-	77, // [77:77] is the sub-list for extension type_name
-	77, // [77:77] is the sub-list for extension extendee
-	0,  // [0:77] is the sub-list for field type_name
+	2,  // 10: rowel.v1.Awaits.ready:type_name -> rowel.v1.IndexRange
+	2,  // 11: rowel.v1.Awaits.doomed:type_name -> rowel.v1.IndexRange
+	8,  // 12: rowel.v1.Awaited.dependency:type_name -> rowel.v1.Dependency
+	44, // 13: rowel.v1.Awaited.from:type_name -> google.protobuf.Timestamp
+	2,  // 14: rowel.v1.Awaited.passed:type_name -> rowel.v1.IndexRange
+	1,  // 15: rowel.v1.Placement.resources:type_name -> rowel.v1.Resources
+	17, // 16: rowel.v1.Placement.usage:type_name -> rowel.v1.Usage
+	18, // 17: rowel.v1.Placement.counters:type_name -> rowel.v1.Counters
+	4,  // 18: rowel.v1.Job.spec:type_name -> rowel.v1.JobSpec
+	0,  // 19: rowel.v1.Job.state:type_name -> rowel.v1.JobState
+	2,  // 20: rowel.v1.Job.array_pending:type_name -> rowel.v1.IndexRange
+	12, // 21: rowel.v1.Job.placements:type_name -> rowel.v1.Placement
+	44, // 22: rowel.v1.Job.submitted_at:type_name -> google.protobuf.Timestamp
+	44, // 23: rowel.v1.Job.started_at:type_name -> google.protobuf.Timestamp
+	44, // 24: rowel.v1.Job.ended_at:type_name -> google.protobuf.Timestamp
+	9,  // 25: rowel.v1.Job.awaits:type_name -> rowel.v1.Awaits
+	17, // 26: rowel.v1.Job.usage:type_name -> rowel.v1.Usage
+	44, // 27: rowel.v1.Job.suspended_at:type_name -> google.protobuf.Timestamp
+	0,  // 28: rowel.v1.Job.result:type_name -> rowel.v1.JobState
+	44, // 29: rowel.v1.Job.released_at:type_name -> google.protobuf.Timestamp
+	24, // 30: rowel.v1.Job.recovery:type_name -> rowel.v1.Recovery
+	44, // 31: rowel.v1.Job.delayed_until:type_name -> google.protobuf.Timestamp
+	44, // 32: rowel.v1.Job.freed_at:type_name -> google.protobuf.Timestamp
+	45, // 33: rowel.v1.Job.coded:type_name -> rowel.v1.CodedMessage
+	16, // 34: rowel.v1.Job.held_end:type_name -> rowel.v1.HeldEnd
+	44, // 35: rowel.v1.Job.grace_since:type_name -> google.protobuf.Timestamp
+	44, // 36: rowel.v1.Job.grace_until:type_name -> google.protobuf.Timestamp
+	4,  // 37: rowel.v1.Job.next_spec:type_name -> rowel.v1.JobSpec
+	44, // 38: rowel.v1.Job.accrues_at:type_name -> google.protobuf.Timestamp
+	14, // 39: rowel.v1.Job.failure:type_name -> rowel.v1.Failure
+	45, // 40: rowel.v1.Job.rerun:type_name -> rowel.v1.CodedMessage
+	15, // 41: rowel.v1.Failure.first:type_name -> rowel.v1.TaskFailure
+	45, // 42: rowel.v1.Failure.verdict:type_name -> rowel.v1.CodedMessage
+	44, // 43: rowel.v1.TaskFailure.at:type_name -> google.protobuf.Timestamp
+	44, // 44: rowel.v1.HeldEnd.since:type_name -> google.protobuf.Timestamp
+	44, // 45: rowel.v1.HeldEnd.exited_at:type_name -> google.protobuf.Timestamp
+	19, // 46: rowel.v1.Usage.gpu:type_name -> rowel.v1.GpuUsage
+	41, // 47: rowel.v1.Node.labels:type_name -> rowel.v1.Node.LabelsEntry
+	1,  // 48: rowel.v1.Node.capacity:type_name -> rowel.v1.Resources
+	1,  // 49: rowel.v1.Node.allocated:type_name -> rowel.v1.Resources
+	44, // 50: rowel.v1.Node.registered_at:type_name -> google.protobuf.Timestamp
+	44, // 51: rowel.v1.Node.changed_at:type_name -> google.protobuf.Timestamp
+	25, // 52: rowel.v1.Node.objections:type_name -> rowel.v1.Objection
+	27, // 53: rowel.v1.Node.claim:type_name -> rowel.v1.Claim
+	22, // 54: rowel.v1.Node.power:type_name -> rowel.v1.Power
+	44, // 55: rowel.v1.Node.last_busy_at:type_name -> google.protobuf.Timestamp
+	21, // 56: rowel.v1.Node.notes:type_name -> rowel.v1.NodeNotes
+	44, // 57: rowel.v1.Node.resume_at:type_name -> google.protobuf.Timestamp
+	26, // 58: rowel.v1.Node.faults:type_name -> rowel.v1.FaultRecord
+	44, // 59: rowel.v1.Power.since:type_name -> google.protobuf.Timestamp
+	23, // 60: rowel.v1.Power.reboot:type_name -> rowel.v1.Reboot
+	44, // 61: rowel.v1.Recovery.until:type_name -> google.protobuf.Timestamp
+	44, // 62: rowel.v1.Objection.at:type_name -> google.protobuf.Timestamp
+	44, // 63: rowel.v1.FaultRecord.last_at:type_name -> google.protobuf.Timestamp
+	44, // 64: rowel.v1.Claim.at:type_name -> google.protobuf.Timestamp
+	46, // 65: rowel.v1.CheckReport.age:type_name -> google.protobuf.Duration
+	46, // 66: rowel.v1.CheckReport.took:type_name -> google.protobuf.Duration
+	29, // 67: rowel.v1.CheckReport.values:type_name -> rowel.v1.CheckValues
+	42, // 68: rowel.v1.CheckValues.node:type_name -> rowel.v1.CheckValues.NodeEntry
+	30, // 69: rowel.v1.CheckValues.jobs:type_name -> rowel.v1.JobValues
+	43, // 70: rowel.v1.JobValues.values:type_name -> rowel.v1.JobValues.ValuesEntry
+	0,  // 71: rowel.v1.JobFilter.states:type_name -> rowel.v1.JobState
+	32, // 72: rowel.v1.JobSelection.refs:type_name -> rowel.v1.JobRef
+	33, // 73: rowel.v1.JobSelection.filter:type_name -> rowel.v1.JobFilter
+	2,  // 74: rowel.v1.JobSelection.elements:type_name -> rowel.v1.IndexRange
+	35, // 75: rowel.v1.JobSelection.from:type_name -> rowel.v1.SelectionCursor
+	8,  // 76: rowel.v1.Dependencies.list:type_name -> rowel.v1.Dependency
+	36, // 77: rowel.v1.JobChanges.dependencies:type_name -> rowel.v1.Dependencies
+	38, // 78: rowel.v1.JobChanges.size:type_name -> rowel.v1.SizeChanges
+	44, // 79: rowel.v1.Outage.start:type_name -> google.protobuf.Timestamp
+	44, // 80: rowel.v1.Outage.end:type_name -> google.protobuf.Timestamp
+	1,  // 81: rowel.v1.Outage.capacity:type_name -> rowel.v1.Resources
+	82, // [82:82] is the sub-list for method output_type
+	82, // [82:82] is the sub-list for method input_type
+	82, // [82:82] is the sub-list for extension type_name
+	82, // [82:82] is the sub-list for extension extendee
+	0,  // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_types_proto_init() }
@@ -5124,15 +5278,15 @@ func file_core_wire_types_proto_init() {
 	file_core_wire_message_proto_init()
 	file_core_wire_types_proto_msgTypes[31].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[33].OneofWrappers = []any{}
-	file_core_wire_types_proto_msgTypes[35].OneofWrappers = []any{}
 	file_core_wire_types_proto_msgTypes[36].OneofWrappers = []any{}
+	file_core_wire_types_proto_msgTypes[37].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_types_proto_rawDesc), len(file_core_wire_types_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   42,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -175,6 +175,9 @@ func (r *Runner) followListener(now time.Time) {
 // mustPause reports whether the automation has too many unfinished commands. Its events wait meanwhile. A call that
 // might not fit in the state is not made, because the refusal of its commands would lose their input.
 func (r *Runner) mustPause(view *state.View) bool {
+	if view.HasForeignAnnotations(r.Activation.Name) { // it would take them for its own
+		return true
+	}
 	count, size, failing, checks := 0, 0, 0, 0
 	for call := range view.CommandCalls() {
 		if call.Slot == r.Slot && call.Command != core.EndCommand {

@@ -126,5 +126,6 @@ const (
 
 // Since release 0.7.0.
 const (
+	Backlog    = 10 // an entry's work is bounded, and the elements of an array that share a fate stay one record
 	OwnerNames = 10 // a job's owner has both its UID and its user's name
 )

@@ -26,6 +26,7 @@ var exported = []export{
 	{"ExternalJob", "ExternalJob", "*core.ExternalJob", "core.ExternalJob"},
 	{"Failure", "Failure", "*core.Failure", "*core.Failure"},
 	{"TaskFailure", "TaskFailure", "core.TaskFailure", "core.TaskFailure"},
+	{"SelectionCursor", "SelectionCursor", "core.SelectionCursor", "core.SelectionCursor"},
 	{"Feed", "Feed", "*core.Feed", "*core.Feed"},
 	{"FormerAccounts", "FormerAccount", "[]core.FormerAccount", "[]core.FormerAccount"},
 	{"IDRanges", "IDRange", "[]core.IDRange", "[]core.IDRange"},

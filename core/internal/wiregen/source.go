@@ -73,6 +73,7 @@ func (s *source) add(node ast.Node, qualifier string) bool {
 			s.underlying[name] = kindOf(n.Type)
 			break
 		}
+		s.structs[name] = []value{} // not nil, even without fields
 		for _, f := range fields.Fields.List {
 			if len(f.Names) == 0 {
 				s.structs[name] = append(s.structs[name], value{"", kindOf(f.Type)})

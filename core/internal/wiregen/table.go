@@ -58,7 +58,7 @@ var (
 	// omittedIfZero are the messages that are nil for a zero struct.
 	omittedIfZero = []string{
 		"CPULayout", "Certificate", "Claim", "GpuUsage", "HeldEnd", "NodeNotes", "Power", "Recovery", "Routine", "SizeChanges", "StepUsage", "TaskUsage",
-		"Counters", "TaskCount", "TaskFailure", "BackupStatus", "ImportLease", "ExternalRequest",
+		"Counters", "TaskCount", "TaskFailure", "BackupStatus", "ImportLease", "ExternalRequest", "SelectionCursor", "ForgetCursor",
 	}
 
 	// wrapped are the messages whose public functions are hand-written, and call the generated encodeNAME and decodeNAME.

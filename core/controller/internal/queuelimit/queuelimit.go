@@ -61,13 +61,19 @@ func (l *Limiter) Propose(ctx context.Context, command core.Command) (core.Resul
 
 // ProposeEach proposes the commands that fit. The result of any other is an Exhausted error.
 func (l *Limiter) ProposeEach(ctx context.Context, commands []core.Command) []core.Result {
-	requests := requestsOf(commands)
-	if len(requests) == 0 {
-		return l.Replica.ProposeEach(ctx, commands)
+	var refusals map[int]error
+	var err error
+	if requests := requestsOf(commands); len(requests) > 0 {
+		var taken amount
+		taken, refusals, err = l.reserve(ctx, requests)
+		if err == nil {
+			defer l.release(taken)
+		}
 	}
-	taken, refusals, err := l.reserve(ctx, requests)
-	if err == nil {
-		defer l.release(taken)
+	for i, command := range commands {
+		if refusal := l.checkRecords(command); refusal != nil {
+			lazymap.Set(&refusals, i, refusal)
+		}
 	}
 	if err == nil && len(refusals) == 0 {
 		return l.Replica.ProposeEach(ctx, commands)
@@ -90,6 +96,20 @@ func (l *Limiter) ProposeEach(ctx context.Context, commands []core.Command) []co
 		results[indexes[n]] = result
 	}
 	return results
+}
+
+// checkRecords refuses a command that gives many array elements records of their own while memory is short. Each takes
+// as much as a submitted job. The cancellation of elements of one array never adds that many.
+func (l *Limiter) checkRecords(command core.Command) error {
+	n := l.view().RecordsAdded(command)
+	if n < state.FewRecords {
+		return nil
+	}
+	if shortage := l.memory(); shortage != "" {
+		return core.Refuse(core.Exhausted, core.CodeQueueFull, fmt.Sprintf(
+			"the request gives %d array elements records of their own, which a change of the whole array does not; %s", n, shortage))
+	}
+	return nil
 }
 
 // Check returns why a job does not fit in the queue of a view, or nil. It reserves nothing, and leaves the headroom to users.

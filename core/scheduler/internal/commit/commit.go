@@ -15,8 +15,9 @@ import (
 
 // The bounds on one log entry, so that no plan holds up other commands.
 const (
-	maxWeight       = 4096 // an expiry weighs 1, a start 1 plus its nodes
-	reasonWeight    = 4    // reasons are less urgent than the requests that wait behind them
+	maxWeight       = 2048 // a start of a small record weighs 1 plus its nodes
+	recordWeight    = 2    // of an expiry, and of each small record that a large one counts as
+	reasonWeight    = 2    // reasons are less urgent than the requests that wait behind them
 	maxPreempts     = 64   // each examines all jobs on its nodes
 	maxReservations = 256  // each names its nodes
 )
@@ -34,6 +35,8 @@ type Committer struct {
 
 	// Continues, if set, reports whether a job must be in the same entry as the one before it.
 	Continues func(core.JobID) bool
+	// Records, if set, returns how many small records a job's counts as.
+	Records func(core.JobID) int
 }
 
 // Counts is the effect of the entries that were applied.
@@ -53,13 +56,14 @@ func (c Committer) Commit(ctx context.Context, plan core.Plan) (counts Counts, _
 // split cuts a plan into log entries. Starts precede reasons, and the policy's state goes with the first starts.
 func (c Committer) split(plan core.Plan) (parts []core.Plan) {
 	continues := func(id core.JobID) bool { return c.Continues != nil && c.Continues(id) }
-	for some := range slices.Chunk(plan.Expired, maxWeight) {
-		parts = append(parts, core.Plan{Expired: some})
+	for expired := plan.Expired; len(expired) > 0; {
+		n := fitting(expired, maxWeight, func(id core.JobID) int { return recordWeight * c.records(id) })
+		parts, expired = append(parts, core.Plan{Expired: expired[:n]}), expired[n:]
 	}
 	for starts, waits, changes := plan.Starts, plan.Waits, plan.State; len(starts)+len(waits)+len(changes) > 0; {
 		weight, n, m := 0, 0, 0 // the entry takes n starts and m reasons
 		for _, start := range starts {
-			startWeight := 1 + len(start.Nodes)
+			startWeight := 1 + len(start.Nodes) + recordWeight*(c.records(start.Job)-1)
 			fits := n == 0 || weight+startWeight <= maxWeight
 			if !fits && !continues(start.Job) {
 				break
@@ -67,8 +71,8 @@ func (c Committer) split(plan core.Plan) (parts []core.Plan) {
 			weight += startWeight
 			n++
 		}
-		if n == len(starts) {
-			m = min(len(waits), max(maxWeight-weight, 0)/reasonWeight)
+		if room := maxWeight - weight; n == len(starts) && room >= reasonWeight {
+			m = fitting(waits, room, func(wait core.Wait) int { return reasonWeight * c.records(wait.Job) })
 		}
 		parts = append(parts, core.Plan{Starts: starts[:n], Waits: waits[:m], State: changes})
 		starts, waits, changes = starts[n:], waits[m:], nil
@@ -81,13 +85,32 @@ func (c Committer) split(plan core.Plan) (parts []core.Plan) {
 		parts = append(parts, core.Plan{Preempts: preempts[:n]})
 		preempts = preempts[n:]
 	}
-	for some := range slices.Chunk(plan.Accruals, maxWeight/reasonWeight) {
-		parts = append(parts, core.Plan{Accruals: some})
+	for accruals := plan.Accruals; len(accruals) > 0; {
+		n := fitting(accruals, maxWeight, func(a core.Accrual) int { return reasonWeight * c.records(a.Job) })
+		parts, accruals = append(parts, core.Plan{Accruals: accruals[:n]}), accruals[n:]
 	}
 	for some := range slices.Chunk(plan.Promises, maxReservations) {
 		parts = append(parts, core.Plan{Promises: some})
 	}
 	return parts
+}
+
+func (c Committer) records(id core.JobID) int {
+	if c.Records == nil {
+		return 1
+	}
+	return c.Records(id)
+}
+
+// fitting returns how many items from the start of a list have a weight together, but at least one unless it is empty.
+func fitting[T any](list []T, room int, weight func(T) int) int {
+	for n, item := range list {
+		room -= weight(item)
+		if room < 0 && n > 0 {
+			return n
+		}
+	}
+	return len(list)
 }
 
 func (c Committer) propose(ctx context.Context, plan core.Plan, counts *Counts) error {

@@ -48,15 +48,15 @@ func (e *Executor) actOnJob(by *actor, a *core.Action) error {
 		e.EditJob(job.ID).CancelledBy = db.Shorten(by.user+": "+a.Reason, core.MaxNameBytes)
 		e.Jobs.CloseEnd(job.ID)
 	case a.Kind == core.ActionCancel:
-		done, err = e.Queue.Cancel(core.CancelJobs{JobSelection: wholeJob(job), By: by.user + ": " + a.Reason})
+		done, err = e.control(job, core.CancelJobs{JobSelection: wholeJob(job), By: by.user + ": " + a.Reason})
 	case a.Kind == core.ActionHold && job.State.Allocated() && e.Has(feature.NextAttempts): // as released plugins expect
 		return core.Refuse(core.Conflict, "job_not_pending", job.DisplayID(), job.State, "held")
 	case a.Kind == core.ActionHold:
-		done, err = e.Queue.Hold(core.HoldJobs{JobSelection: selection, Hold: core.HeldByOperator, By: by.user + ": " + a.Reason})
+		done, err = e.control(job, core.HoldJobs{JobSelection: selection, Hold: core.HeldByOperator, By: by.user + ": " + a.Reason})
 	case a.Kind == core.ActionRelease && !strings.HasPrefix(queue.HolderOf(job), by.user+": "):
 		return core.Refuse(core.Conflict, "hold_not_owned", job.DisplayID())
 	case a.Kind == core.ActionRelease:
-		done, err = e.Queue.Release(core.ReleaseJobs{JobSelection: selection, By: by.user})
+		done, err = e.control(job, core.ReleaseJobs{JobSelection: selection, By: by.user})
 	case a.Kind == core.ActionRequeue:
 		return e.requeueAfterFault(by, a, job)
 	default:
@@ -114,7 +114,7 @@ func (e *Executor) requeueAfterFault(by *actor, a *core.Action, job *core.Job) e
 		for _, one := range jobs {
 			nodes[one.ID] = lifecycle.HostsOf(one.Placements)
 		}
-		done, err := e.Queue.Requeue(core.RequeueJobs{JobSelection: wholeJob(job), By: by.user})
+		done, err := e.control(job, core.RequeueJobs{JobSelection: wholeJob(job), By: by.user})
 		if err = cmp.Or(err, cmp.Or(done.Errors...)); err != nil {
 			return err
 		}
@@ -152,17 +152,17 @@ func (e *Executor) actAsOperator(by *actor, a *core.Action, job *core.Job) (err 
 	case a.Kind == core.ActionUpdate && a.Update != nil && lifecycle.Requeuing(job, e.Level, e.Job) && queue.Updatable(job, a.Update, e.Level) != nil:
 		return queue.Updatable(job, a.Update, e.Level) // an automation acts on the attempt that it has seen
 	case a.Kind == core.ActionUpdate && a.Update != nil:
-		done, err = e.Queue.Update(*a.Update)
+		done, err = e.control(job, *a.Update)
 	case a.Kind == core.ActionSuspend:
-		done, err = e.Queue.Suspend(core.SuspendJobs{JobSelection: selection, By: by.user})
+		done, err = e.control(job, core.SuspendJobs{JobSelection: selection, By: by.user})
 	case a.Kind == core.ActionResumeJob && job.State == core.JobSuspended && !suspendedBy(job, by.user):
 		return core.Refuse(core.Conflict, "suspension_not_owned", job.DisplayID())
 	case a.Kind == core.ActionResumeJob:
-		done, err = e.Queue.Resume(core.ResumeJobs{JobSelection: selection, By: by.user})
+		done, err = e.control(job, core.ResumeJobs{JobSelection: selection, By: by.user})
 	case a.Kind == core.ActionRequeueFinished && !job.State.Terminal():
 		return core.Refuse(core.Conflict, "job_not_finished", job.DisplayID(), job.State)
 	case a.Kind == core.ActionRequeueFinished:
-		done, err = e.Queue.Requeue(core.RequeueJobs{JobSelection: selection, By: by.user, Finished: true})
+		done, err = e.control(job, core.RequeueJobs{JobSelection: selection, By: by.user, Finished: true})
 	default:
 		return core.Refuse(core.Invalid, "action_unknown", a.Kind)
 	}
@@ -200,18 +200,4 @@ func (e *Executor) submitFor(by *actor, a *core.Action) error {
 		e.Events = append(e.Events, core.AutomationEvent{Kind: core.EventResult, Slot: by.Name, Tag: a.Tag, Job: submitted.Jobs[0]})
 	}
 	return nil
-}
-
-// ReserveAnnotations removes the hints that users have written under an automation's name before it was installed.
-// From then on the API refuses such hints.
-func (e *Executor) ReserveAnnotations(name string) {
-	forged := func(hint string) bool { return strings.HasPrefix(hint, name+".") }
-	e.Flush()
-	for _, job := range slices.Collect(db.Records(e.Tables.Jobs.ByID)) {
-		for _, hint := range job.Spec.On().Hints {
-			if key, _, _ := strings.Cut(hint, "="); forged(key) {
-				db.Must(e.annotate(e.Job(job.ID), key, ""))
-			}
-		}
-	}
 }

@@ -18,6 +18,7 @@ type Tree[K any] struct {
 	less       func(a, b K) bool
 	length     int
 	generation uint64 // nodes of earlier generations are shared
+	reads      *int   // see CountReads
 }
 
 type node[K any] struct {
@@ -38,13 +39,34 @@ type item[K any] struct {
 func New[K any](less func(a, b K) bool) *Tree[K] { return &Tree[K]{root: new(node[K]), less: less} }
 
 // Copy returns a tree that shares all nodes with t, which must not be changed while the copy is in use.
-func (t *Tree[K]) Copy() *Tree[K] { return &Tree[K]{t.root, t.less, t.length, t.generation + 1} }
+func (t *Tree[K]) Copy() *Tree[K] {
+	copied := *t
+	copied.generation++
+	return &copied
+}
+
+// CountReads has the tree and its later copies count the items that are read, which only one goroutine may then do.
+// Tests compare such counts instead of times.
+func (t *Tree[K]) CountReads(reads *int) { t.reads = reads }
+
+func (t *Tree[K]) counted(yield func(K, unsafe.Pointer) bool) func(K, unsafe.Pointer) bool {
+	if t.reads == nil {
+		return yield
+	}
+	return func(key K, value unsafe.Pointer) bool {
+		*t.reads++
+		return yield(key, value)
+	}
+}
 
 // Len returns the number of keys.
 func (t *Tree[K]) Len() int { return t.length }
 
 // Get returns the value of a key, or nil.
 func (t *Tree[K]) Get(key K) unsafe.Pointer {
+	if t.reads != nil {
+		*t.reads++
+	}
 	n := t.root
 	for n.branch {
 		n = n.child(t.route(n, key))
@@ -56,13 +78,15 @@ func (t *Tree[K]) Get(key K) unsafe.Pointer {
 }
 
 // Ascend yields the items in order, starting at the first key that is not below from.
-func (t *Tree[K]) Ascend(from K, yield func(K, unsafe.Pointer) bool) { t.ascend(t.root, from, yield) }
+func (t *Tree[K]) Ascend(from K, yield func(K, unsafe.Pointer) bool) {
+	t.ascend(t.root, from, t.counted(yield))
+}
 
 // Scan yields all items in order.
-func (t *Tree[K]) Scan(yield func(K, unsafe.Pointer) bool) { t.root.scan(0, yield) }
+func (t *Tree[K]) Scan(yield func(K, unsafe.Pointer) bool) { t.root.scan(0, t.counted(yield)) }
 
 // Reverse yields all items in descending order.
-func (t *Tree[K]) Reverse(yield func(K, unsafe.Pointer) bool) { t.root.reverse(yield) }
+func (t *Tree[K]) Reverse(yield func(K, unsafe.Pointer) bool) { t.root.reverse(t.counted(yield)) }
 
 func (t *Tree[K]) ascend(n *node[K], from K, yield func(K, unsafe.Pointer) bool) bool {
 	if !n.branch {

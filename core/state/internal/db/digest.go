@@ -190,7 +190,7 @@ func (tx *Tx) Rehash(before, after any) {
 	} else if before != nil {
 		tx.Checksum.remove(tx.Hasher.Record(before))
 	}
-	if job, ok := after.(*core.Job); ok && len(job.ArrayPending.Ranges()) > manyRanges {
+	if job, ok := after.(*core.Job); ok && Ranges(job) > manyRanges {
 		if tx.unhashed == nil {
 			tx.unhashed = map[core.JobID]*core.Job{}
 		}

@@ -54,6 +54,8 @@ func (s *Encoder) Message(record any) *wire.SnapshotRecord {
 		m.Kind = &wire.SnapshotRecord_PendingDrain{PendingDrain: wire.FromOutage((*core.Outage)(r))}
 	case *core.JobTable:
 		m.Kind = &wire.SnapshotRecord_JobTable{JobTable: wire.FromJobTable(r)}
+	case *Task:
+		m.Kind = &wire.SnapshotRecord_Task{Task: fromTask(r)}
 	case *Eviction:
 		m.Kind = &wire.SnapshotRecord_Eviction{Eviction: &wire.StoredEviction{Node: r.Node, Agent: r.Agent}}
 	case *core.Promise:
@@ -176,4 +178,11 @@ func fromStoredEdit(s *StoredEdit) *wire.StoredEdit {
 
 func fromStepBatch(b *stepBatch) *wire.StoredSteps {
 	return &wire.StoredSteps{Batch: wire.FromStepBatch(b.StepBatch), Previous: b.Previous, TimeUnixNano: UnixNano(b.At)}
+}
+
+func fromTask(t *Task) *wire.StoredTask {
+	return &wire.StoredTask{
+		Kind: uint32(t.Kind), Job: uint64(t.Job), Key: t.Key, Turn: t.Turn, NextKey: t.NextKey, NextJob: uint64(t.NextJob),
+		Name: t.Name, Commands: t.Commands,
+	}
 }

@@ -74,20 +74,38 @@ func (t jobTable) IsArray(id core.JobID) bool {
 	return false
 }
 
-// ResolveElement returns an element's own record, or the array's if it has none yet, or a NotFound error.
+// ResolveElement returns an element's own record, or the one that stands for it, or a NotFound error.
 func (t jobTable) ResolveElement(array core.JobID, index uint32) (*core.Job, error) {
-	if element := t.arrays.Get(elementKey(array, index)); element != nil {
+	if element := t.ElementOutsideParts(array, index); element != nil {
 		return element, nil
 	}
-	master := t.arrays.Get(Pair{uint64(array), arrayMaster})
-	if master != nil && master.ArrayPending.Contains(index) {
-		return master, nil
+	for part := range t.PartsOf(array) {
+		if part.ArrayPending.Contains(index) {
+			return part, nil
+		}
 	}
 	job := t.ByID.Get(array)
 	if job != nil && job.ArrayID != array {
 		return nil, core.Refuse(core.NotFound, "job_not_array", array, index)
 	}
 	return nil, core.Refuse(core.NotFound, "array_element_not_found", array, index)
+}
+
+// ElementOutsideParts returns an element's own record, or the array's if it has none yet, or nil.
+func (t jobTable) ElementOutsideParts(array core.JobID, index uint32) *core.Job {
+	if element := t.arrays.Get(elementKey(array, index)); element != nil {
+		return element
+	}
+	master := t.arrays.Get(Pair{uint64(array), arrayMaster})
+	if master != nil && master.ArrayPending.Contains(index) {
+		return master
+	}
+	return nil
+}
+
+// PartsOf yields the parts of an array; see IsPart.
+func (t jobTable) PartsOf(array core.JobID) iter.Seq[*core.Job] {
+	return t.OfArrayFrom(array, firstPart)
 }
 
 // Referred returns the records that a reference names.
@@ -105,34 +123,6 @@ func (tx *Tx) Components(job *core.Job) (all []*core.Job) {
 		all = append(all, tx.Job(id))
 	}
 	return all
-}
-
-// Awaiting yields the records that wait for another, or for its array, once or more.
-func (t jobTable) Awaiting(on *core.Job) iter.Seq[*core.Job] {
-	return func(yield func(*core.Job) bool) {
-		array := uint64(on.PayloadID())
-		for key, job := range t.Waiting.From(Triple{Major: array}) {
-			if key.Major != array || key.Middle > 0 && !on.ArrayMaster() || !yield(job) {
-				break
-			}
-		}
-		if on.ArrayID != 0 && !on.ArrayMaster() {
-			t.AwaitingElement(on)(yield)
-		}
-	}
-}
-
-// AwaitingElement yields the records that wait for an array element by its index.
-func (t jobTable) AwaitingElement(on *core.Job) iter.Seq[*core.Job] {
-	return func(yield func(*core.Job) bool) {
-		array := uint64(on.ArrayID)
-		element := Triple{Major: array, Middle: 1 + uint64(on.ArrayIndex)}
-		for key, job := range t.Waiting.From(element) {
-			if key.Major != array || key.Middle != element.Middle || !yield(job) {
-				return
-			}
-		}
-	}
 }
 
 // OfName yields the records that are not over and have a job's name and user, in the order

@@ -13,7 +13,7 @@ import (
 type jobTable struct {
 	ByID     Tree[core.JobID, core.Job]
 	phases   Tree[uint64, core.Job] // waiting, allocated or over; then ID
-	arrays   Tree[Pair, core.Job]   // jobs of arrays: array, then master before elements by index
+	arrays   Tree[Pair, core.Job]   // jobs of arrays: array, then PlaceInArray
 	Nodes    Tree[Named, core.Job]  // jobs that hold resources: by each of their nodes, then ID
 	Owners   Tree[Named, core.Job]  // likewise, those with --exclusive=user
 	Modified Tree[Pair, core.Job]   // last change, then ID
@@ -27,9 +27,10 @@ type jobTable struct {
 	// Jobs that are not over by user and name, in the order of submission: a hash of both,
 	// the WholeID, then the ID.
 	Names Tree[Triple, core.Job]
-	// Jobs that wait for others, by each of those: its PayloadID, its element from 1 or 0 for
-	// all, then the ID.
-	Waiting Tree[Triple, core.Job]
+	// Jobs that wait for others, by each of those: its PayloadID, a WaitKey, then the ID.
+	waiting Tree[Triple, core.Job]
+
+	summaries
 }
 
 func newJobTable() jobTable {
@@ -44,9 +45,10 @@ func newJobTable() jobTable {
 		Users:    newTree[Pair, core.Job](Pair.less),
 		Queued:   newTree[string, Counts](cmp.Less[string]),
 		Names:    newTree[Triple, core.Job](Triple.less),
-		Waiting:  newTree[Triple, core.Job](Triple.less),
+		waiting:  newTree[Triple, core.Job](Triple.less),
 
 		Components: newTree[core.JobID, core.Job](cmp.Less[core.JobID]),
+		summaries:  newSummaries(),
 	}
 }
 
@@ -54,8 +56,9 @@ func (t jobTable) copied() jobTable {
 	return jobTable{
 		ByID: t.ByID.copied(), phases: t.phases.copied(), arrays: t.arrays.copied(),
 		Nodes: t.Nodes.copied(), Modified: t.Modified.copied(), Ended: t.Ended.copied(),
-		Names: t.Names.copied(), Waiting: t.Waiting.copied(), Owners: t.Owners.copied(),
+		Names: t.Names.copied(), waiting: t.waiting.copied(), Owners: t.Owners.copied(),
 		Users: t.Users.copied(), Queued: t.Queued.copied(), Components: t.Components.copied(),
+		summaries: t.summaries.copied(),
 	}
 }
 
@@ -81,9 +84,10 @@ func (t jobTable) arrange(before, job *core.Job) {
 	arrange(t.Users, before, job, userKey)
 	arrange(t.Components, before, job, componentKey)
 	t.count(before, job)
+	t.summarize(before, job)
 	arrangeAll(t.Nodes, before, job, nodeKeys)
 	arrangeAll(t.Owners, before, job, ownerKeys)
-	arrangeAll(t.Waiting, before, job, waitingKeys)
+	arrangeAll(t.waiting, before, job, waitingKeys)
 }
 
 func arrange[K comparable](x Tree[K, core.Job], before, job *core.Job, key func(*core.Job) (K, bool)) {
@@ -153,13 +157,24 @@ func endedKey(j *core.Job) (Pair, bool) {
 // those of its elements. An array has at most one record of each key.
 const arrayMaster = 0
 
+// firstPart is the minor key from which an array has its parts, by ID.
+const firstPart = 1 << 33
+
 func elementKey(array core.JobID, index uint32) Pair { return Pair{uint64(array), 1 + uint64(index)} }
 
 func arrayKey(j *core.Job) (Pair, bool) {
-	if j.ArrayMaster() {
-		return Pair{uint64(j.ArrayID), arrayMaster}, true
+	return Pair{uint64(j.ArrayID), PlaceInArray(j)}, j.ArrayID != 0
+}
+
+// PlaceInArray returns a number that grows in the order of OfArray.
+func PlaceInArray(j *core.Job) uint64 {
+	switch {
+	case IsPart(j):
+		return firstPart + uint64(j.ID)
+	case j.ArrayMaster():
+		return arrayMaster
 	}
-	return elementKey(j.ArrayID, j.ArrayIndex), j.ArrayID != 0
+	return elementKey(j.ArrayID, j.ArrayIndex).minor
 }
 
 func nodeKeys(j *core.Job) []Named {
@@ -184,10 +199,49 @@ func (t jobTable) In(p Phase) iter.Seq[*core.Job] {
 	}
 }
 
+// PlaceInQueue returns a number that grows in the order of UnfinishedFrom. For a pending record, it is the ID.
+func PlaceInQueue(j *core.Job) uint64 {
+	key, _ := phaseKey(j)
+	return key
+}
+
+// UnfinishedFrom yields the pending records by ID and then those that hold resources, from a PlaceInQueue on.
+func (t jobTable) UnfinishedFrom(place uint64) iter.Seq[*core.Job] {
+	return func(yield func(*core.Job) bool) {
+		for job := range Since(t.phases, place) {
+			if job.State.Terminal() || !yield(job) {
+				return
+			}
+		}
+	}
+}
+
 // OfArray yields the records of an array: first what has not started, then the elements
-// by index.
+// by index, then its parts.
 func (t jobTable) OfArray(array core.JobID) iter.Seq[*core.Job] {
 	return WithMajor(t.arrays, uint64(array))
+}
+
+// OfArrayFrom is OfArray from a PlaceInArray on.
+func (t jobTable) OfArrayFrom(array core.JobID, place uint64) iter.Seq[*core.Job] {
+	return func(yield func(*core.Job) bool) {
+		for key, job := range t.arrays.From(Pair{uint64(array), place}) {
+			if key.Major != uint64(array) || !yield(job) {
+				return
+			}
+		}
+	}
+}
+
+// ElementsBetween yields the records of single elements of an array, with the indices from low to high.
+func (t jobTable) ElementsBetween(array core.JobID, low, high uint32) iter.Seq[*core.Job] {
+	return func(yield func(*core.Job) bool) {
+		for job := range t.OfArrayFrom(array, elementKey(array, low).minor) {
+			if job.ArrayMaster() || job.ArrayIndex > high || !yield(job) {
+				return
+			}
+		}
+	}
 }
 
 // On yields the records that hold resources on a node, by ID.
@@ -213,6 +267,18 @@ func (t jobTable) EndedBefore(at time.Time) []*core.Job {
 	return earlier
 }
 
+// FirstEnded returns the first record that is over from a position on, or nil.
+func (t jobTable) FirstEnded(from core.ForgetCursor) *core.Job {
+	var key Pair
+	if from.Job != 0 {
+		key = Pair{sortableTime(from.EndedAt), uint64(from.Job)}
+	}
+	for job := range Since(t.Ended, key) {
+		return job
+	}
+	return nil
+}
+
 func nameKey(j *core.Job) (Triple, bool) {
 	return Triple{nameHash(j.Spec), uint64(j.WholeID()), uint64(j.ID)}, !j.State.Terminal()
 }
@@ -227,24 +293,6 @@ func HashName(seed uint32, text string) uint64 {
 		h = (h ^ uint64(text[i])) * 1099511628211
 	}
 	return h
-}
-
-func waitingKeys(j *core.Job) []Triple {
-	if j.Awaits == nil || j.Awaits.Never || j.State != core.JobPending {
-		return nil
-	}
-	var keys []Triple
-	for _, awaited := range j.Awaits.List {
-		if awaited.Kind == core.Singleton {
-			continue
-		}
-		key := Triple{Major: uint64(awaited.On.ID), Minor: uint64(j.ID)}
-		if awaited.On.Index != nil {
-			key.Middle = 1 + uint64(*awaited.On.Index)
-		}
-		keys = append(keys, key)
-	}
-	return keys
 }
 
 // A job with --exclusive=user makes its user the owner of its nodes: until it ends, they run only jobs of its user.

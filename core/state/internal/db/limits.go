@@ -1,7 +1,6 @@
 package db
 
 import (
-	"iter"
 	"slices"
 
 	"github.com/hashicorp/go-memdb"
@@ -88,21 +87,26 @@ func CountUsage(txn *memdb.Txn, jobs jobTable, rules *cluster.Rules) Tree[string
 	}
 	classes, places := cluster.Classes{Unbounded: true}, map[*cluster.Limit]int{}
 	var takes, sums []cluster.Take
-	for _, unfinished := range []iter.Seq[*core.Job]{jobs.In(PhasePending), Holders(txn, jobs)} {
-		for job := range unfinished {
-			class := classes.Of(rules, job.Spec)
-			takes = class.Queued(takes[:0], Elements(job))
-			if job.State.Allocated() {
-				takes = HeldTakes(takes, class, job)
-			}
-			for _, take := range takes {
-				if at, found := places[take.Limit]; found {
-					sums[at].Amount += take.Amount
-				} else {
-					places[take.Limit], sums = len(sums), append(sums, take)
-				}
+	sum := func() {
+		for _, take := range takes {
+			if at, found := places[take.Limit]; found {
+				sums[at].Amount += take.Amount
+			} else {
+				places[take.Limit], sums = len(sums), append(sums, take)
 			}
 		}
+	}
+	for spec, count := range jobs.PendingClasses() {
+		takes = classes.Of(rules, spec).Queued(takes[:0], count)
+		sum()
+	}
+	for job := range Holders(txn, jobs) {
+		class := classes.Of(rules, job.Spec)
+		takes = class.Queued(takes[:0], Elements(job))
+		if job.State.Allocated() {
+			takes = HeldTakes(takes, class, job)
+		}
+		sum()
 	}
 	a.Take(sums)
 	return a.Tree

@@ -140,9 +140,12 @@ func (h *Head) unlistPayload(t Tables, p *StoredPayload) {
 	}
 }
 
-// TrimRetired drops the oldest retired payloads until the rest fit the limit. Nothing may be staged.
+// TrimRetired drops the oldest retired payloads until the rest fit the limit. It leaves what exceeds a budget of its own
+// to the next entries. Nothing may be staged.
 func (tx *Tx) TrimRetired() {
-	for tx.RetiredBytes > MaxRetiredBytes {
+	tx.RenewBudget()
+	for tx.RetiredBytes > MaxRetiredBytes && !tx.Exhausted() {
+		tx.Spend(CheckCost)
 		var oldest *StoredPayload
 		for oldest = range Records(tx.Tables.Retired) {
 			break

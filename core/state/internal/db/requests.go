@@ -51,11 +51,11 @@ func (t requestTable) Remove(r *StoredRequest) {
 	t.order.Remove(r.First)
 }
 
-// Before returns the requests that came earlier than at.
-func (t requestTable) Before(at time.Time) []*StoredRequest {
+// Before returns the requests that came earlier than at, up to a number.
+func (t requestTable) Before(at time.Time, most int) []*StoredRequest {
 	var earlier []*StoredRequest
 	for request := range Records(t.order) {
-		if request.At >= UnixNano(at) {
+		if request.At >= UnixNano(at) || len(earlier) == most {
 			break
 		}
 		earlier = append(earlier, request)

@@ -160,6 +160,7 @@ type Tables struct {
 	Requests requestTable
 	Bills    Tree[cluster.Payer, Bill]
 	Steps    Tree[uint64, stepBatch]
+	Tasks    taskTable // the backlog
 }
 
 // NewTables returns empty tables.
@@ -167,6 +168,7 @@ func NewTables() Tables {
 	return Tables{
 		Jobs: newJobTable(), Attempts: newAttemptTable(), Payloads: newPayloadTable(), Requests: newRequestTable(),
 		Bills: newBillTable(), Steps: newStepTable(), Retired: newTree[Pair, StoredPayload](Pair.less), Nodes: newNodeTable(),
+		Tasks: newTaskTable(),
 	}
 }
 
@@ -175,6 +177,7 @@ func (t Tables) copied() Tables {
 	return Tables{
 		Jobs: t.Jobs.copied(), Attempts: t.Attempts.copied(), Payloads: t.Payloads.copied(), Requests: t.Requests.copied(),
 		Bills: t.Bills.copied(), Steps: t.Steps.copied(), Retired: t.Retired.copied(), Nodes: t.Nodes.copied(),
+		Tasks: t.Tasks.copied(),
 	}
 }
 
@@ -201,7 +204,8 @@ func (v *State) Everything() iter.Seq[any] {
 			yieldAll(yield, Records(v.Tables.Steps)) &&
 			v.stored(yield, Certificates, Revocations, Evictions) &&
 			v.stored(yield, Cursors, EventBatches, Calls, Allowances, Outages, Receipts, EndedCalls) &&
-			v.stored(yield, ExternalJobs, PendingDrains, JobTables)
+			v.stored(yield, ExternalJobs, PendingDrains, JobTables) &&
+			yieldAll(yield, Records(v.Tables.Tasks.ByID))
 	}
 }
 

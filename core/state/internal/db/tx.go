@@ -29,6 +29,10 @@ type Tx struct {
 	Level    uint32         // feature level of the cluster
 	Steps    *atomic.Uint64 // the store's; nil outside Store.Apply
 
+	Budget int // see work.go
+	spent  int
+	agenda agenda
+
 	Counter Counter // of the usage, until commit
 	Classes cluster.Classes
 
@@ -104,7 +108,7 @@ func BeginInPlace(base *State, at time.Time, h *Hasher, codec *PayloadCodec) *Tx
 func (tx *Tx) open(index uint64, at time.Time) *Tx {
 	tx.Txn = tx.database.Txn(true)
 	tx.Txn.TrackChanges()
-	tx.Index = index
+	tx.Index, tx.Budget = index, DefaultBudget
 	if at = FromUnixNano(UnixNano(at)); at.After(tx.At) {
 		tx.At = at
 	}
@@ -204,6 +208,7 @@ func (tx *Tx) EditJob(id core.JobID) *core.Job {
 		return job
 	}
 	job := *tx.Tables.Jobs.ByID.Get(id)
+	tx.spendOn(&job)
 	removeCount(&tx.Counts, &job)
 	job.ModifyIndex = tx.Index
 	return tx.jobs.Put(id, &job)
@@ -211,6 +216,7 @@ func (tx *Tx) EditJob(id core.JobID) *core.Job {
 
 // AddJob gives a new record the next ID and stages it.
 func (tx *Tx) AddJob(job core.Job) *core.Job {
+	tx.spendOn(&job)
 	job.ID = tx.NextJob
 	job.ModifyIndex = tx.Index
 	tx.NextJob++
@@ -240,6 +246,7 @@ func (tx *Tx) EditNode(name string) *core.Node {
 
 // ForgetJob drops the record of a job that is over.
 func (tx *Tx) ForgetJob(job *core.Job) {
+	tx.spendOn(job)
 	removeCount(&tx.Counts, job)
 	tx.Tables.Jobs.remove(job)
 	tx.Rehash(job, nil)

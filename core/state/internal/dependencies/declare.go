@@ -2,7 +2,7 @@
 package dependencies
 
 import (
-	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
@@ -14,7 +14,8 @@ type Resolver struct {
 	*db.Tx
 	Jobs Canceller
 
-	failures map[core.JobID]bool // by array: see anyFailed
+	failures   map[core.JobID]bool      // by array: see anyFailed
+	lastStarts map[core.JobID]time.Time // by array: see lastBegunAt
 }
 
 // Canceller ends a staged job whose dependencies can never be met.
@@ -75,34 +76,4 @@ func (r *Resolver) Initial(spec *core.JobSpec) *core.Awaits {
 		return nil
 	}
 	return &core.Awaits{List: list}
-}
-
-// LeadsTo reports whether one of the dependencies is on a job, or on one that waits for it.
-func (r *Resolver) LeadsTo(list []core.Dependency, job *core.Job, c *core.UpdateJobs, seen map[core.JobID]bool) bool {
-	for _, d := range list {
-		if r.isUpdated(d.On, job, c) {
-			return true
-		}
-		on := r.Job(d.On.ID)
-		if d.On.Index != nil && r.Has(feature.ElementDependencies) {
-			on, _ = r.firstReferred(d.On) // nil if it is forgotten
-		}
-		if on == nil || on.Awaits == nil || seen[on.ID] {
-			continue
-		}
-		seen[on.ID] = true
-		if r.LeadsTo(on.Spec.On().Dependencies, job, c, seen) {
-			return true
-		}
-	}
-	return false
-}
-
-// isUpdated reports whether a dependency names a record, or the element of it that an update selects.
-func (r *Resolver) isUpdated(on core.JobRef, job *core.Job, c *core.UpdateJobs) bool {
-	if !r.Has(feature.ElementDependencies) || on.Index == nil || on.ID != job.ArrayID {
-		return on.ID == job.ID || on.ID == job.PayloadID() || slices.Contains(slices.Collect(job.Components()), on.ID)
-	}
-	selects := func(ref core.JobRef) bool { return ref.ID == on.ID && (ref.Index == nil || *ref.Index == *on.Index) }
-	return covers(job, *on.Index) && (!job.ArrayMaster() || len(c.Refs) == 0 || slices.ContainsFunc(c.Refs, selects))
 }

@@ -1,10 +1,13 @@
 package dependencies
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
@@ -32,8 +35,7 @@ func (r *Resolver) evaluate(job *core.Job, a core.Awaited, on *core.Job) (core.A
 	}
 	over := on.State.Terminal()
 	if all {
-		payload := r.Payload(on.ArrayID)
-		over = (payload == nil || payload.Unfinished == 0) && !r.External(on.ArrayID).Unfinished()
+		over = r.isOver(on.ArrayID)
 		if over && r.anyFailed(on.ArrayID) { // in this entry, and nobody has said so yet
 			a = afterFailure(a)
 		}
@@ -71,35 +73,45 @@ func (r *Resolver) anyFailed(array core.JobID) bool {
 	if !r.External(array).Failed.Empty() {
 		return true
 	}
-	result, known := r.failures[array]
-	if known {
-		return result
+	failed := func() bool { return r.Tables.Jobs.Array(array).Failed > 0 }
+	if r.Has(feature.Backlog) {
+		return failed()
 	}
-	for element := range r.Tables.Jobs.OfArray(array) {
-		if result = db.ShowsFailure(element); result {
-			break
-		}
-	}
-	if r.failures == nil {
-		r.failures = map[core.JobID]bool{}
-	}
-	r.failures[array] = result
-	return result
+	return lazymap.Get(&r.failures, array, failed)
+}
+
+// isOver reports whether all elements of an array have ended.
+func (r *Resolver) isOver(array core.JobID) bool {
+	payload := r.Payload(array)
+	return (payload == nil || payload.Unfinished == 0) && !r.External(array).Unfinished()
 }
 
 func (r *Resolver) evaluateStart(a core.Awaited, on *core.Job, all bool) (core.Awaited, outcome) {
 	if !begun(on) || all && !r.allBegun(on.ArrayID) {
 		return a, open
 	}
-	since := on.StartedAt
-	if since.IsZero() {
-		since = on.EndedAt
+	since := begunAt(on)
+	if all && a.Delay > 0 && r.Has(feature.Backlog) {
+		since = r.lastBegunAt(on.ArrayID)
 	}
 	if since.Add(a.Delay).After(r.At) {
 		a.From = since.Add(a.Delay)
 		return a, open
 	}
 	return a, met
+}
+
+func begunAt(job *core.Job) time.Time { return cmp.Or(job.StartedAt, job.EndedAt) }
+
+// lastBegunAt returns when the last element of an array has started or was cancelled.
+func (r *Resolver) lastBegunAt(array core.JobID) time.Time {
+	return lazymap.Get(&r.lastStarts, array, func() (last time.Time) {
+		for element := range r.Tables.Jobs.OfArray(array) {
+			r.Spend(db.ReadCost)
+			last = db.Later(last, begunAt(element))
+		}
+		return last
+	})
 }
 
 // evaluateSingleton says whether earlier jobs of the same name and user are left.
@@ -120,6 +132,9 @@ func (r *Resolver) evaluateSingleton(job *core.Job) outcome {
 func begun(job *core.Job) bool { return job.Attempt > 0 || job.State.Terminal() }
 
 func (r *Resolver) allBegun(array core.JobID) bool {
+	if r.Has(feature.Backlog) {
+		return r.Tables.Jobs.Array(array).Waiting == 0 && r.External(array).Pending.Empty()
+	}
 	if master := r.Job(array); master != nil && !begun(master) {
 		return false // by far the most
 	}

@@ -2,6 +2,7 @@ package dependencies
 
 import (
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
@@ -25,16 +26,18 @@ func (r *Resolver) PutExternal(x core.ExternalJob) {
 	} else if old != noExternalJob {
 		db.ExternalJobs.Remove(r.Txn, old)
 	}
-	for key, job := range r.Tables.Jobs.Waiting.From(db.Triple{Major: uint64(x.ID)}) {
-		if r.Step(); key.Major != uint64(x.ID) {
-			break
-		}
-		r.ToReview = append(r.ToReview, job.ID)
+	if !r.Has(feature.Backlog) {
+		r.reviewAfterExternal(x.ID, old)
+		return
 	}
+	r.notifyAll(x.ID)
 	if old.Unfinished() {
-		namesake := &core.Job{Spec: &core.JobSpec{UID: old.UID, Name: old.Name}}
-		r.ToReview = append(r.ToReview, r.waitingOfName(namesake, map[jobName][]core.JobID{})...)
+		r.notifyNamesakes(namesakeOf(old))
 	}
+}
+
+func namesakeOf(x *core.ExternalJob) *core.Job {
+	return &core.Job{Spec: &core.JobSpec{UID: x.UID, Name: x.Name}}
 }
 
 // firstOrExternal returns the first record that a reference names. For a job or element that only the other system has,
@@ -62,18 +65,6 @@ func (r *Resolver) firstOrExternal(ref core.JobRef) (*core.Job, error) {
 		return nil, err
 	}
 	return job, nil
-}
-
-// splitCorrespondingExternal gives those elements of an array records of their own whose counterparts have ended in the other system.
-func (r *Resolver) splitCorrespondingExternal(id core.JobID, x *core.ExternalJob) {
-	if !x.Array {
-		return
-	}
-	for index := range r.Job(id).ArrayPending.All() {
-		if x.Completed.Contains(index) || x.Failed.Contains(index) {
-			r.TakeElement(id, index)
-		}
-	}
 }
 
 // precededExternally reports whether a singleton that is the first of its name in this cluster must still wait: for a

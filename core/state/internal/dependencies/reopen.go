@@ -4,33 +4,86 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
 
 // ReopenAll has the dependencies of unstarted jobs evaluated again if they name a job whose end was corrected.
-// No index has the jobs whose dependencies are decided, so it reads the whole queue.
 func (r *Resolver) ReopenAll(corrected []*core.Job) {
 	if len(corrected) == 0 {
 		return
 	}
 	r.Flush()
-	byID := map[core.JobID][]*core.Job{}
+	if !r.Has(feature.Backlog) {
+		r.reopenAtOnce(corrected)
+		return
+	}
 	for _, on := range corrected {
-		byID[on.ID] = append(byID[on.ID], on)
-		if on.ArrayID != 0 && on.ArrayID != on.ID {
-			byID[on.ArrayID] = append(byID[on.ArrayID], on)
+		for _, id := range []core.JobID{on.ID, on.PayloadID()} {
+			if r.Tables.Jobs.HasWaiters(id, db.ByResult, db.ByResult) {
+				r.Schedule(db.Task{Kind: db.ReopenDependents, Job: id, Key: uint64(on.ID), NextKey: uint64(db.ByResult)})
+			}
 		}
 	}
-	for job := range r.Tables.Jobs.In(db.PhasePending) {
-		r.Step()
-		affected := func(d core.Dependency) bool {
-			return slices.ContainsFunc(byID[d.On.ID], func(on *core.Job) bool { return dependsOnResult(job, d, on) })
+}
+
+// AwaitsReopening reports whether the backlog may take back the answer that a job would start on.
+func (r *Resolver) AwaitsReopening(job *core.Job) bool {
+	return job.Attempt == 0 && slices.ContainsFunc(job.Spec.On().Dependencies, func(d core.Dependency) bool {
+		return d.NamesResult() && r.HasTask(db.ReopenDependents, d.On.ID)
+	})
+}
+
+// reopenAfter reopens a record if a corrected one, which it names by an ID, decides one of its dependencies.
+func (r *Resolver) reopenAfter(job *core.Job, named core.JobID, on *core.Job) {
+	r.Spend(db.ReadCost * len(job.Spec.On().Dependencies))
+	affected := func(d core.Dependency) bool { return d.On.ID == named && dependsOnResult(job, d, on) }
+	if on == nil || !slices.ContainsFunc(job.Spec.On().Dependencies, affected) {
+		return
+	}
+	before := job.Awaits
+	job = r.EditJob(job.ID)
+	r.reopen(job)
+	if !job.ArrayMaster() || job.Awaits == before {
+		return
+	}
+	follows := func(d core.Dependency) bool { return d.Kind == core.AfterCorr && d.On.ID == named }
+	switch {
+	case !slices.ContainsFunc(job.Spec.On().Dependencies, follows):
+		r.keepOtherAnswers(job, before, core.IndexSet{})
+	case on.ArrayID != 0:
+		r.keepOtherAnswers(job, before, core.FoldIndices([]uint32{on.ArrayIndex}))
+	}
+}
+
+// keepOtherAnswers gives the reopened record of an array the answers that it had for the elements whose counterparts
+// were not corrected. Those may be forgotten.
+func (r *Resolver) keepOtherAnswers(job *core.Job, before *core.Awaits, corrected core.IndexSet) {
+	next := job.Awaits
+	hasAnswers := before != nil && (before.HasReady() || !before.Doomed.Empty() || slices.ContainsFunc(before.List, isAfterCorr))
+	if !hasAnswers {
+		wasMet := !job.Spec.On().AnyOf && (before == nil || !before.Never)
+		if wasMet && slices.ContainsFunc(next.List, isAfterCorr) {
+			next.Ready = job.ArrayPending.Minus(corrected)
 		}
-		if job.Attempt == 0 && slices.ContainsFunc(job.Spec.On().Dependencies, affected) {
-			r.reopen(r.EditJob(job.ID))
+		return
+	}
+	next.Ready, next.Doomed = before.Ready.Minus(corrected), before.Doomed.Minus(corrected)
+	if !slices.ContainsFunc(next.List, isAfterCorr) { // the arrays are forgotten, but their answers hold
+		for _, a := range r.Initial(job.Spec).List {
+			a.Compared = true
+			if isAfterCorr(a) {
+				next.List = append(next.List, a)
+			}
 		}
 	}
-	r.failures = nil
+	for i := range next.List {
+		a := &next.List[i]
+		same := func(old core.Awaited) bool { return isAfterCorr(old) && old.On.ID == a.On.ID }
+		if at := slices.IndexFunc(before.List, same); at >= 0 && isAfterCorr(*a) {
+			a.Passed = before.List[at].Passed.Minus(corrected)
+		}
+	}
 }
 
 // dependsOnResult reports whether the final state of on decides a dependency that names it or its array.

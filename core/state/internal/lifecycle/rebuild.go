@@ -14,7 +14,7 @@ import (
 
 const (
 	maxRebuildWait = 5 * time.Minute
-	maxReleased    = 100_000 // jobs in one entry; the others wait until the time is over
+	maxReleased    = 100_000 // below feature.Backlog; the other jobs wait until the time is over
 
 	// reconnectTime lets the nodes report that the backup lacks, or has as powered down. Only the jobs that must not start
 	// twice wait for those.
@@ -86,21 +86,40 @@ func (j *Jobs) EndWaitForNodes() {
 		return
 	}
 	j.Rebuild.WaitUntil = time.Time{}
-	reconnected := until.Add(reconnectTime - maxRebuildWait)
+	if j.Has(feature.Backlog) {
+		j.Schedule(db.Task{Kind: db.ReleaseQueue, Key: uint64(db.UnixNano(until))})
+		return
+	}
 	pending := slices.Collect(j.Tables.Jobs.In(db.PhasePending))
 	for _, waiting := range pending[:min(len(pending), maxReleased)] {
-		if waiting.Paused().Backoff.Until.Equal(until) {
-			job := j.EditJob(waiting.ID)
-			EndBackoff(job)
-			if job.Spec.NoRequeue && reconnected.After(j.At) && j.Has(feature.RebuildRecords) {
-				pause := job.Paused()
-				pause.Backoff.Until = reconnected
-				job.SetPause(pause)
-			}
-			j.Dependencies.SetPendingReason(job)
-		}
+		j.endWait(waiting, until)
 	}
 	j.Flush()
+}
+
+// ReleaseNext is one step of db.ReleaseQueue. It returns false if no job is left.
+func (j *Jobs) ReleaseNext(task *db.Task) bool {
+	job := j.NextPending(task)
+	if job != nil {
+		j.endWait(job, db.FromUnixNano(int64(task.Key)))
+	}
+	return job != nil
+}
+
+// endWait ends the delay of a pending job, if that was to last until a time.
+func (j *Jobs) endWait(job *core.Job, until time.Time) {
+	if !job.Paused().Backoff.Until.Equal(until) {
+		return
+	}
+	job = j.EditJob(job.ID)
+	EndBackoff(job)
+	reconnected := until.Add(reconnectTime - maxRebuildWait)
+	if job.Spec.NoRequeue && reconnected.After(j.At) && j.Has(feature.RebuildRecords) {
+		pause := job.Paused()
+		pause.Backoff.Until = reconnected
+		job.SetPause(pause)
+	}
+	j.Dependencies.SetPendingReason(job)
 }
 
 func (j *Jobs) awaitsNode() bool {

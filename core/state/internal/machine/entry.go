@@ -38,6 +38,8 @@ type Entry struct {
 	Automations  automations.Executor
 	Specs        specs.Editor
 	JobTables    jobtables.Keeper
+
+	continuesBacklog bool
 }
 
 // New connects the parts to a transaction and to each other.
@@ -57,7 +59,7 @@ func New(tx *db.Tx) *Entry {
 		Tx: tx, Dependencies: &e.Dependencies, Jobs: &e.Jobs, Plugins: &e.Plugins, Receipts: &e.Receipts,
 		Reservations: &e.Reservations, Usage: &e.Usage,
 	}
-	e.Plans = plans.Applier{Tx: tx, Jobs: &e.Jobs, Plugins: &e.Plugins, Usage: &e.Usage}
+	e.Plans = plans.Applier{Tx: tx, Backlog: e, Jobs: &e.Jobs, Plugins: &e.Plugins, Usage: &e.Usage}
 	e.Nodes = nodes.Manager{Tx: tx, Credentials: &e.Credentials, Jobs: &e.Jobs, Outbox: &e.Outbox, Plugins: &e.Plugins}
 	e.Automations = automations.Executor{
 		Tx: tx, Jobs: &e.Jobs, Nodes: &e.Nodes, Outbox: &e.Outbox, Plugins: &e.Plugins, Queue: &e.Queue,
@@ -78,12 +80,13 @@ func (e *Entry) Commit() db.State {
 	e.Flush()
 	e.Jobs.EndWaitForNodes()
 	e.Plans.ResumeSuspended()
-	e.Dependencies.Settle()
+	e.RenewBudget()
+	e.Settle()
 	for e.Jobs.HasUnsettled() { // a dependency may have ended a component
 		e.Jobs.SettleComponents()
-		e.Flush()
-		e.Dependencies.Settle()
+		e.Settle()
 	}
+	e.StoreTasks()
 	e.TrimRetired()
 	e.Outbox.StoreEvents()
 	return e.Seal()

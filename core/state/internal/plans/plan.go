@@ -13,9 +13,16 @@ import (
 	"github.com/rowelhq/rowel/core/state/internal/usage"
 )
 
+// Backlog is the work that earlier commands have left.
+type Backlog interface {
+	// Affects reports whether it may change whether or how a pending job starts.
+	Affects(job *core.Job) bool
+}
+
 // Applier is this part of the state machine for one log entry.
 type Applier struct {
 	*db.Tx
+	Backlog Backlog
 	Jobs    *lifecycle.Jobs
 	Plugins *plugins.Registry
 	Usage   *usage.Ledger

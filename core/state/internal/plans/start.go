@@ -17,6 +17,9 @@ import (
 // once the start is done or refused, unless the record is what started.
 func (ap *Applier) adapt(start core.Start) (undo func(), err error) {
 	job := ap.Job(start.Job)
+	if job != nil && job.State == core.JobPending && ap.Backlog.Affects(job) {
+		return func() {}, core.Refuse(core.Conflict, "plan_job_in_backlog", job.DisplayID())
+	}
 	if job == nil || job.State != core.JobPending ||
 		start.Partition == "" && start.TimeLimit == 0 && ap.Rules.LimitInReservation(job.Spec, ap.At) == job.Spec.TimeLimit &&
 			!ap.Rules.Attracts(job.Spec) {
@@ -63,7 +66,7 @@ func (ap *Applier) adapt(start core.Start) (undo func(), err error) {
 func (ap *Applier) start(start core.Start, plan *core.Plan) core.JobID {
 	job := ap.Job(start.Job)
 	if job.ArrayMaster() {
-		job = ap.TakeElement(job.ID, job.ArrayPending.First())
+		job = ap.TakeElement(job.ID, job.NextIndices().First())
 	} else {
 		job = ap.EditJob(job.ID)
 	}

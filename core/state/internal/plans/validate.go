@@ -82,13 +82,7 @@ func (ap *Applier) arrayFull(job *core.Job) bool {
 		return limit > 0 && master.ArrayRunning >= limit
 	}
 	ap.Flush()
-	running := uint32(0)
-	for element := range ap.Tables.Jobs.OfArray(job.ArrayID) {
-		if element.State.Allocated() {
-			running++
-		}
-	}
-	return running >= job.Spec.Array.MaxAtOnce
+	return uint32(ap.Tables.Jobs.Array(job.ArrayID).Allocated) >= job.Spec.Array.MaxAtOnce
 }
 
 func (ap *Applier) checkNode(name string, need core.Resources, spec *core.JobSpec) error {

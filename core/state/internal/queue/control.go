@@ -1,8 +1,6 @@
 package queue
 
 import (
-	"slices"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
@@ -15,6 +13,7 @@ func (q *Queue) Cancel(c core.CancelJobs) (core.Controlled, error) {
 		refuse: func(*core.Job) error { return nil },
 		whole:  func(job *core.Job) bool { return job.State == core.JobPending },
 		change: func(job *core.Job) bool { return q.Jobs.Cancel(job, by) },
+		ends:   true,
 	})
 	if err == nil && q.Has(feature.ImportLeases) {
 		q.cancelExternal(&c.JobSelection, by, &done)
@@ -27,9 +26,8 @@ func (q *Queue) Requeue(c core.RequeueJobs) (core.Controlled, error) {
 	by := db.Shorten(c.By, core.MaxNameBytes)
 	finished := false // whether the finished records of the current reference are meant
 	return q.controlJobs(c.JobSelection, by, control{
-		begin: func(_ core.JobRef, jobs []*core.Job) {
-			active := func(job *core.Job) bool { return !job.State.Terminal() && job.Spec.On().HetOffset == 0 }
-			finished = c.Finished && (*q.Rules.JobRules(jobs[0].Spec.Partition).RequeueFinishedElements || !slices.ContainsFunc(jobs, active))
+		begin: func(_ core.JobRef, first *core.Job, active bool) {
+			finished = c.Finished && (*q.Rules.JobRules(first.Spec.Partition).RequeueFinishedElements || !active)
 		},
 		whole: always,
 		refuse: func(job *core.Job) error {

@@ -21,26 +21,35 @@ func (q *Queue) expireExternal() {
 
 // cancelExternal extends a cancellation to the jobs that the other system has. The import passes it on.
 func (q *Queue) cancelExternal(s *core.JobSelection, by string, done *core.Controlled) {
-	for i, ref := range s.Refs {
+	end := len(s.Refs)
+	if done.Next != nil {
+		end = int(done.Next.Ref)
+	}
+	for i := int(s.From.Ref); i < end; i++ { // the references that this command has finished
+		ref := s.Refs[i]
 		if !q.IsSkipped(ref.ID) || core.KindOf(done.Errors[i]) == core.Denied {
 			continue
 		}
-		changed, err := q.cancelElements(q.Dependencies.External(ref.ID), ref.Index, s, by)
+		indices := s.Elements
+		if ref.Index != nil {
+			indices = core.FoldIndices([]uint32{*ref.Index})
+		}
+		changed, err := q.cancelElements(q.Dependencies.External(ref.ID), indices, s, by)
 		if done.Changed += changed; changed > 0 || err != nil {
 			done.Errors[i] = err
 		}
 	}
-	if len(s.Refs) > 0 || !q.ImportLease.Cancels {
+	if len(s.Refs) > 0 || !q.ImportLease.Cancels || done.Next != nil {
 		return
 	}
 	for _, x := range slices.Collect(db.UnfinishedExternal(q.Txn)) {
-		changed, _ := q.cancelElements(x, nil, s, by) // a filter skips the jobs that are refused
+		changed, _ := q.cancelElements(x, core.IndexSet{}, s, by) // a filter skips the jobs that are refused
 		done.Changed += changed
 	}
 }
 
-// cancelElements notes the cancellation of one element of a job, or of all if index is nil.
-func (q *Queue) cancelElements(x *core.ExternalJob, index *uint32, s *core.JobSelection, by string) (changed uint32, _ error) {
+// cancelElements notes the cancellation of some elements of a job, or of all if none is named.
+func (q *Queue) cancelElements(x *core.ExternalJob, named core.IndexSet, s *core.JobSelection, by string) (changed uint32, _ error) {
 	q.Step()
 	records, passes := db.ExternalRecords(x), Matcher(&s.Filter)
 	if len(records) == 0 {
@@ -51,12 +60,15 @@ func (q *Queue) cancelElements(x *core.ExternalJob, index *uint32, s *core.JobSe
 	}
 	var indices []uint32
 	for _, job := range records {
-		own := append(slices.Collect(job.ArrayPending.All()), job.ArrayIndex)
-		if job.ArrayMaster() {
-			own = own[:len(own)-1]
+		own := job.ArrayPending
+		if !job.ArrayMaster() {
+			own = core.FoldIndices([]uint32{job.ArrayIndex})
+		}
+		if !named.Empty() {
+			own = own.Intersect(named)
 		}
 		if passes(job) {
-			indices = append(indices, slices.DeleteFunc(own, func(i uint32) bool { return index != nil && i != *index })...)
+			indices = slices.AppendSeq(indices, own.All())
 		}
 	}
 	if len(indices) == 0 {

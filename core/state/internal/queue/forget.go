@@ -11,89 +11,105 @@ import (
 
 // Forget drops what is over for long enough and safe in history, and the request keys
 // whose clients have stopped repeating, and uploads that came to nothing. It looks only at what is old enough.
-func (q *Queue) Forget(c core.Forget) core.Forgotten {
-	q.Flush()
-	q.Dependencies.Settle() // on what is about to be forgotten
+// The caller has flushed, and has told the dependents what the entry has done so far.
+func (q *Queue) Forget(c core.Forget) (forgotten core.Forgotten) {
 	q.Plugins.ExpireUploads()
 	q.Usage.ForgetBills()
-	var forgotten core.Forgotten
-	old := q.Tables.Jobs.EndedBefore(c.EndedBefore)
-	old = slices.DeleteFunc(old, func(job *core.Job) bool { return job.ModifyIndex > c.HistoryIndex })
-	gone, carriers := q.keepOutcomes(withoutPartialJobs(old))
-	for _, job := range gone {
-		q.ForgetJob(job)
-		forgotten.Jobs++
+	at := c.From
+	if q.Has(feature.Backlog) {
+		forgotten.Jobs = q.forgetJobs(&c, &at)
+	} else {
+		forgotten = q.forgetJobsAtOnce(&c)
 	}
-	for _, id := range carriers {
-		q.EditJob(id).ArrayFailed = true
-	}
-	q.forgetAttempts(c.EndedBefore, c.HistoryIndex)
+	attempts := q.forgetAttempts(c.EndedBefore, c.HistoryIndex)
 	q.Jobs.ForgetSteps(c.EndedBefore, c.HistoryIndex)
 	q.Receipts.Expire()
 	keysBefore := c.EndedBefore
 	if oldest := q.At.Add(-core.IdempotencyKeyLife); q.Has(feature.Receipts) && oldest.Before(keysBefore) {
 		keysBefore = oldest
 	}
-	for _, request := range q.Tables.Requests.Before(keysBefore) {
+	for _, request := range q.Tables.Requests.Before(keysBefore, 1+q.Room()/db.CheckCost) {
+		q.Spend(db.CheckCost)
 		q.Tables.Requests.Remove(request)
 		q.Rehash(request, nil)
 		forgotten.Requests++
 	}
+	hasAdvanced := at != c.From || attempts+forgotten.Requests > 0
+	if hasAdvanced && q.Exhausted() {
+		forgotten.Next = &at
+	}
 	return forgotten
 }
 
-// keepOutcomes takes the records that are about to be forgotten, and returns those that may be. Where the last sign
-// of an array's failure would go, it names an unfinished record to carry it, or else keeps one record as long as the
-// array's others.
-func (q *Queue) keepOutcomes(old []*core.Job) (gone []*core.Job, carriers []core.JobID) {
-	var leaving, handled map[core.JobID]bool
-	gone = slices.DeleteFunc(slices.Clone(old), func(job *core.Job) (keep bool) {
-		if job.ArrayID == 0 || !db.ShowsFailure(job) || handled[job.ArrayID] || !q.Has(feature.ArrayOutcomes) {
-			return false
+// forgetJobs drops the records that are due from a position on, which it advances, and returns their number.
+func (q *Queue) forgetJobs(c *core.Forget, at *core.ForgetCursor) (n int) {
+	isDue := func(job *core.Job) bool {
+		isOld := job.State.Terminal() && job.EndedAt.Before(c.EndedBefore) && job.ModifyIndex <= c.HistoryIndex
+		return isOld && !q.Dependencies.IsAwaited(job)
+	}
+	var lastFailures []*core.Job
+	for first := true; first || !q.Exhausted(); first = false {
+		job := q.Tables.Jobs.FirstEnded(*at)
+		if job == nil || !job.EndedAt.Before(c.EndedBefore) {
+			break
 		}
-		if leaving == nil {
-			leaving, handled = map[core.JobID]bool{}, map[core.JobID]bool{}
-			for _, job := range old {
-				leaving[job.ID] = true
+		*at = core.ForgetCursor{EndedAt: job.EndedAt, Job: job.ID + 1}
+		together := q.Components(job) // each finds the others by ID
+		if together == nil {
+			together = []*core.Job{job}
+		}
+		q.Spend(db.CheckCost * len(together))
+		switch {
+		case slices.ContainsFunc(together, func(job *core.Job) bool { return !isDue(job) }):
+		case q.isLastFailure(job):
+			lastFailures = append(lastFailures, job)
+		default:
+			for _, job := range together {
+				q.ForgetJob(job)
+				n++
 			}
-		}
-		handled[job.ArrayID] = true
-		for other := range q.Tables.Jobs.OfArray(job.ArrayID) {
-			switch {
-			case leaving[other.ID]:
-			case db.ShowsFailure(other):
-				return false
-			case !other.State.Terminal():
-				carriers = append(carriers, other.ID)
-				return false
-			default:
-				keep = true
-			}
-		}
-		return keep
-	})
-	return gone, carriers
-}
-
-// withoutPartialJobs removes from a list of records the components of jobs that have others outside it.
-func withoutPartialJobs(jobs []*core.Job) []*core.Job {
-	listed := map[core.JobID]uint32{}
-	for _, job := range jobs {
-		if leader := job.HetLeader(); leader != 0 {
-			listed[leader]++
 		}
 	}
-	return slices.DeleteFunc(jobs, func(job *core.Job) bool { return listed[job.HetLeader()] != job.Spec.On().HetSize })
+	for _, job := range lastFailures {
+		if q.passOnFailure(job) {
+			q.ForgetJob(job)
+			n++
+		}
+	}
+	return n
 }
 
-// forgetAttempts drops the attempts that ended earlier than at and are in the history.
-func (q *Queue) forgetAttempts(at time.Time, historyIndex uint64) {
+// isLastFailure reports whether a record is the only sign that an element of its array has failed.
+func (q *Queue) isLastFailure(job *core.Job) bool {
+	return job.ArrayID != 0 && db.ShowsFailure(job) && q.Tables.Jobs.Array(job.ArrayID).Failed == 1
+}
+
+// passOnFailure reports whether such a record can go: it is its array's last, or an unfinished one now shows the failure.
+func (q *Queue) passOnFailure(job *core.Job) bool {
+	summary := q.Tables.Jobs.Array(job.ArrayID)
+	if summary.Ended == summary.Records {
+		return summary.Records == 1
+	}
+	for other := range q.Tables.Jobs.OfArray(job.ArrayID) {
+		q.Spend(db.ReadCost)
+		if !other.State.Terminal() {
+			q.EditJob(other.ID).ArrayFailed = true
+			break
+		}
+	}
+	q.Flush()
+	return true
+}
+
+// forgetAttempts drops the attempts that ended earlier than at and are in the history, and returns their number.
+func (q *Queue) forgetAttempts(at time.Time, historyIndex uint64) int {
 	var old []*db.Attempt
 	for ended := range db.Records(q.Tables.Attempts) {
-		if ended.ModifyIndex > historyIndex || !ended.EndedAt.Before(at) {
+		if ended.ModifyIndex > historyIndex || !ended.EndedAt.Before(at) || (len(old) > 0 && q.Exhausted()) {
 			break
 		}
 		if !q.Jobs.AwaitsResult(&ended.Job) {
+			q.Spend(db.RecordCost * db.Weight(&ended.Job) / 2)
 			old = append(old, ended)
 		}
 	}
@@ -101,4 +117,5 @@ func (q *Queue) forgetAttempts(at time.Time, historyIndex uint64) {
 		q.Tables.Attempts.Remove(db.AttemptKey(&ended.Job))
 		q.Rehash(ended, nil)
 	}
+	return len(old)
 }

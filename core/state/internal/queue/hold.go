@@ -91,8 +91,8 @@ func (q *Queue) releaseNext(job *core.Job) bool {
 // holdScope says whether a reference also means running jobs. That of a whole array does not, nor does a filter.
 type holdScope struct{ running bool }
 
-func (s *holdScope) begin(ref core.JobRef, jobs []*core.Job) {
-	s.running = ref.Index != nil || jobs[0].ArrayID != ref.ID
+func (s *holdScope) begin(ref core.JobRef, first *core.Job, _ bool) {
+	s.running = ref.Index != nil || first.ArrayID != ref.ID
 }
 
 // holdable returns why a job cannot be held or released, or nil.

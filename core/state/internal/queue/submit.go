@@ -25,6 +25,8 @@ type Queue struct {
 	Receipts     *receipts.Log
 	Reservations *reservations.Checker
 	Usage        *usage.Ledger
+
+	ancestors *dependencies.Ancestors // of the update that is being applied; nil until needed
 }
 
 // Submit queues all jobs or none. It checks what the API and admission have checked

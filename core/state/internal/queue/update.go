@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 )
@@ -19,6 +20,7 @@ func (q *Queue) Update(c core.UpdateJobs) (core.Controlled, error) {
 		started bool // only the time limit of a pending job is completed from its partition
 	}
 	changed := map[original]*core.JobSpec{}
+	defer func() { q.ancestors = nil }()
 	return q.controlJobs(c.JobSelection, c.By, control{
 		refuse: func(job *core.Job) error {
 			if lifecycle.Requeuing(job, q.Level, q.Job) {
@@ -118,6 +120,7 @@ func (q *Queue) refuseUpdate(job *core.Job, c *core.UpdateJobs) error {
 
 // refuseSpec returns why an update may not give a record the next spec, or completes that.
 func (q *Queue) refuseSpec(job *core.Job, next *core.JobSpec, c *core.UpdateJobs) error {
+	q.Spend(db.CheckCost + db.ReadCost*int(min(ListExpansion(next.On()), core.MaxHosts))/namesPerRead)
 	if err := next.ValidateAt(q.Level); err != nil {
 		return err
 	}
@@ -125,11 +128,36 @@ func (q *Queue) refuseSpec(job *core.Job, next *core.JobSpec, c *core.UpdateJobs
 		if err := q.Dependencies.Validate(next); err != nil {
 			return err
 		}
-		if q.Dependencies.LeadsTo(next.On().Dependencies, job, c, map[core.JobID]bool{}) {
+		if q.closesCycle(job, c) {
 			return core.Refuse(core.Conflict, "dependency_circular", job.DisplayID())
 		}
 	}
 	return q.admitUpdate(job, next, c)
+}
+
+// namesPerRead is how many names of a host list are generated in the time of reading a record.
+const namesPerRead = 2
+
+// ListExpansion returns the number of names that validating one job generates.
+func ListExpansion(terms *core.Terms) uint64 {
+	n := core.CountHosts(terms.NodeList)
+	if more := core.CountHosts(terms.Exclude); more > core.MaxHosts { // see core.CheckHosts
+		n += more
+	}
+	return n
+}
+
+// closesCycle reports whether the new dependencies of an update are on a record, or on a job that waits for it.
+func (q *Queue) closesCycle(job *core.Job, c *core.UpdateJobs) bool {
+	list := c.Changes.Dependencies.List
+	if !q.Has(feature.Backlog) {
+		return q.Dependencies.LeadsTo(list, job, c, map[core.JobID]bool{})
+	}
+	if q.ancestors == nil { // the update changes none of them
+		q.ancestors = q.Dependencies.AncestorsOf(list, q.Dependencies.MaxSearched())
+		q.Spend(db.ReadCost * q.ancestors.Searched)
+	}
+	return q.ancestors.Include(job, c)
 }
 
 // Updated returns a copy of a spec with an update's changes and size.

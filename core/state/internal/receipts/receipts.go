@@ -79,6 +79,9 @@ func (l *Log) replyTo(command core.Command, result core.Result) proto.Message {
 // controlReply has no outcomes if no job was refused.
 func controlReply(c core.Controlled) *wire.ControlResponse {
 	reply := &wire.ControlResponse{Changed: c.Changed}
+	if c.Next != nil {
+		reply.Next = wire.FromSelectionCursor(*c.Next)
+	}
 	if !slices.ContainsFunc(c.Errors, func(err error) bool { return err != nil }) {
 		return reply
 	}

@@ -165,6 +165,12 @@ func (e *entry) recover(record core.Job, savedAt time.Time) bool {
 // jobOf returns the state's record of the job or the array element that a record is about, or nil.
 func (e *entry) jobOf(record *core.Job) *core.Job {
 	id := record.ID
+	if db.IsPart(record) {
+		master := e.sameJob(record.ArrayID, record)
+		if master != nil && master.State == core.JobPending && !master.ArrayPending.Intersect(record.ArrayPending).Empty() {
+			return master
+		}
+	}
 	if record.ArrayID != 0 && !record.ArrayMaster() {
 		element, err := e.Tables.Jobs.ResolveElement(record.ArrayID, record.ArrayIndex)
 		if err != nil {
@@ -177,11 +183,17 @@ func (e *entry) jobOf(record *core.Job) *core.Job {
 
 // takeElement returns the pending record that takes the place of an ended one of an array, under its ID if that is free.
 func (e *entry) takeElement(master, record *core.Job) *core.Job {
-	if record.ID != master.ID {
+	if db.IsPart(record) {
+		record.ArrayPending = record.ArrayPending.Intersect(master.ArrayPending)
+	}
+	if record.ID != master.ID && record.ArrayPending.Len() < master.ArrayPending.Len() {
 		if e.Job(record.ID) == nil {
 			next := e.NextJob
 			defer func() { e.NextJob = next }()
 			e.NextJob = record.ID
+		}
+		if db.IsPart(record) {
+			return e.TakePart(master.ID, record.ArrayPending)
 		}
 		return e.TakeElement(master.ID, record.ArrayIndex)
 	}

@@ -120,6 +120,21 @@ func (b *loader) addRequest(m *wire.StoredRequest) error {
 	return b.take(requestRecord, request.Key, request)
 }
 
+func (b *loader) addTask(m *wire.StoredTask) error {
+	task := &db.Task{
+		Kind: db.TaskKind(m.GetKind()), Job: core.JobID(m.GetJob()), Key: m.GetKey(), Turn: m.GetTurn(),
+		NextKey: m.GetNextKey(), NextJob: core.JobID(m.GetNextJob()), Name: m.GetName(), Commands: m.GetCommands(),
+	}
+	if task.Kind == 0 || task.Kind > db.LastTaskKind {
+		return core.Refuse(core.Invalid, "snapshot_task_invalid", m.GetKind())
+	}
+	if b.renew > 0 {
+		task.Turn = b.renew
+	}
+	b.tables.Tasks.Put(task)
+	return b.take(taskRecord, task.ID().Bytes(), task)
+}
+
 func (b *loader) addBill(m *wire.StoredBill) error {
 	stored := &db.Bill{
 		Payer: cluster.Payer{Account: m.GetAccount(), User: m.GetUser()},

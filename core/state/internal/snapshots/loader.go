@@ -96,6 +96,7 @@ const (
 	externalRecord
 	drainRecord
 	jobTableRecord
+	taskRecord
 	endRecord
 )
 

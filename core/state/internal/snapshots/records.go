@@ -91,6 +91,8 @@ func (b *loader) add(message *wire.SnapshotRecord, before uint64) error {
 			return err
 		}
 		return b.insert(jobTableRecord, db.JobTables, string(db.EntryKey(table.User, table.Automation)), &table)
+	case *wire.SnapshotRecord_Task:
+		return b.addTask(k.Task)
 	case *wire.SnapshotRecord_Eviction:
 		evicted := &db.Eviction{Node: k.Eviction.GetNode(), Agent: k.Eviction.GetAgent()}
 		return b.insert(evictionRecord, db.Evictions, evicted.Node, evicted)

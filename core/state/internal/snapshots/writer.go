@@ -29,7 +29,7 @@ import (
 // and the jobs of another batch system. Version 11 added whom a token acts for, released placements
 // and the time of the restored snapshot. Version 12 added job tables, and the level that the cluster was upgraded from.
 // Version 13 added the launch names of jobs, keys of the specification, and the shared settings.
-// Version 14 added the groups of payloads.
+// Version 14 added the groups of payloads, the backlog, and records of some of an array's elements.
 const CurrentVersion = 14
 
 // versionOfDeltas is the first snapshot version that stores payloads as deltas.

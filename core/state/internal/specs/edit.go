@@ -73,8 +73,7 @@ func (e *Editor) editUsers(given, all []core.User) error {
 		return err
 	}
 	if e.Rules = e.Rules.WithUsers(all); e.haveJobs(given) {
-		e.assignPending()
-		e.Counter = db.Counter{Tree: db.CountUsage(e.Txn, e.Tables.Jobs, e.Rules)}
+		e.reassignQueue()
 	}
 	return nil
 }
@@ -98,7 +97,7 @@ func (e *Editor) haveJobs(users []core.User) bool {
 
 // editRules takes a specification with any changes. before has the active plugins, which stay.
 func (e *Editor) editRules(next, before *core.ClusterSpec, by string) error {
-	if err := next.ValidateAt(e.Level); err != nil {
+	if err := next.ValidateAfter(e.Rules.Spec(), e.Level); err != nil {
 		return err
 	}
 	rules := e.rulesOf(next)

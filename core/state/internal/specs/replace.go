@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/hashicorp/go-memdb"
 
@@ -27,6 +26,8 @@ type Editor struct {
 	Plugins      *plugins.Registry
 	Reservations *reservations.Checker
 	Usage        *usage.Ledger
+
+	assigned map[*core.JobSpec]*core.JobSpec // under the present rules; records that shared a spec share the next one
 }
 
 // noteSpecLevel is called after each replacement or edit.
@@ -94,7 +95,7 @@ func kindOrder(kind core.PluginKind) int {
 func (e *Editor) Replace(c core.ReplaceSpec) (core.SpecReplaced, error) {
 	spec := c.Spec
 	spec.Normalize()
-	if err := spec.ValidateAt(e.Level); err != nil {
+	if err := spec.ValidateAfter(e.Rules.Spec(), e.Level); err != nil {
 		return core.SpecReplaced{}, err
 	}
 	e.Flush()
@@ -140,8 +141,7 @@ func (e *Editor) useRules(rules *cluster.Rules, billing bool) {
 	e.noteFormerAccounts(rules)
 	e.Rules, e.Billing = rules, billing
 	e.skipToFirstJobID()
-	e.assignPending()
-	e.Counter = db.Counter{Tree: db.CountUsage(e.Txn, e.Tables.Jobs, rules)}
+	e.reassignQueue()
 	e.Usage.OpenBills()
 	e.Reservations.EndWithReservations()
 }
@@ -161,83 +161,6 @@ func withoutPlugins(spec *core.ClusterSpec) core.ClusterSpec {
 		bare.Partitions[i].Plugins = nil
 	}
 	return bare
-}
-
-// checkUnused returns which partition, account or QOS of jobs that are not over the next rules
-// leave out, or nil.
-func (e *Editor) checkUnused(rules *cluster.Rules) error {
-	missing := map[string]uint32{}
-	var names []string
-	for _, phase := range []db.Phase{db.PhasePending, db.PhaseAllocated} {
-		for job := range e.Tables.Jobs.In(phase) {
-			e.Step()
-			spec := job.Spec
-			if phase == db.PhasePending {
-				spec = e.withoutLostPartitions(rules, spec)
-			}
-			if name := e.Rules.Lost(rules, spec); name != "" {
-				if missing[name] == 0 {
-					names = append(names, name)
-				}
-				missing[name] += db.Elements(job)
-			}
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	slices.Sort(names)
-	if partition, is := strings.CutPrefix(names[0], "partition "); is {
-		return core.Refuse(core.Conflict, "partition_in_use", partition, missing[names[0]])
-	}
-	return core.Refuse(core.Conflict, "specification_part_in_use", names[0], missing[names[0]])
-}
-
-// assignPending gives jobs that wait the account, QOS and time limit that they have by default now. To
-// bring accounts to a cluster must not strand its queue.
-func (e *Editor) assignPending() {
-	next := map[*core.JobSpec]*core.JobSpec{} // records that shared a spec share the next one
-	for job := range e.Tables.Jobs.In(db.PhasePending) {
-		e.Step()
-		spec := next[job.Spec]
-		if spec == nil {
-			assigned := *e.withoutLostPartitions(e.Rules, job.Spec)
-			e.Rules.Reassign(&assigned)
-			if assigned.Omits(core.OmittedTime) {
-				assigned.TimeLimit = e.Classes.Of(e.Rules, &assigned).DefaultTime(&assigned)
-			}
-			if cluster.KeyOf(&assigned) == cluster.KeyOf(job.Spec) && assigned.Terms == job.Spec.Terms && assigned.TimeLimit == job.Spec.TimeLimit {
-				continue
-			}
-			spec = new(assigned)
-			next[job.Spec] = spec
-		}
-		e.EditJob(job.ID).Spec = spec
-	}
-	e.Flush()
-}
-
-// withoutLostPartitions returns a waiting job's request without the partitions of its list that the rules lack. It
-// returns spec itself if they lack none, or all.
-func (e *Editor) withoutLostPartitions(rules *cluster.Rules, spec *core.JobSpec) *core.JobSpec {
-	if !e.Has(feature.PartitionAlternatives) || spec.On().Partitions == "" {
-		return spec
-	}
-	left := slices.DeleteFunc(spec.Partitions(), func(name string) bool {
-		_, err := rules.Partition(name)
-		return err != nil
-	})
-	if len(left) == 0 || len(left) == len(spec.Partitions()) {
-		return spec
-	}
-	next := *spec
-	next.Terms = new(*spec.Terms)
-	_, next.Terms.Partitions = core.SplitPartitions(strings.Join(left, ","))
-	if !slices.Contains(left, next.Partition) {
-		next.Partition = left[0]
-		rules.Complete(&next)
-	}
-	return &next
 }
 
 // The jobs of another batch system take part in dependencies. An array can have elements in both systems.

@@ -4,9 +4,10 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 )
+
+// Below feature.Backlog, an entry tells every dependent of each event, and each element with an answer gets a record.
 
 // Settle looks at what follows from the entry for those who wait, and at what
 // follows from that. Nothing may be staged.
@@ -56,7 +57,7 @@ func (r *Resolver) notifyDependents(on *core.Job, told map[arrayStatus]bool) {
 		return a.On.ID == on.ArrayID && (a.On.Index != nil || a.Kind == core.After || a.Kind == core.AfterCorr)
 	}
 	enough := news.array != 0
-	for _, waiting := range slices.Collect(dependents) {
+	for _, waiting := range dependents {
 		r.reviewAfter(waiting.ID, on)
 		enough = enough && !slices.ContainsFunc(waiting.Awaits.List, needsElement)
 	}
@@ -104,34 +105,7 @@ func (r *Resolver) review(id core.JobID) {
 		return
 	}
 	job := r.EditJob(id)
-	r.evaluateAll(job, func(a core.Awaited) (core.Awaited, outcome) {
-		if a.Kind == core.Singleton {
-			return a, r.evaluateSingleton(job)
-		}
-		ref := a.On
-		if r.Has(feature.ElementReview) {
-			if !a.From.IsZero() {
-				return a, open // only the delay is left, and the other job may be forgotten
-			}
-			if a.Kind == core.AfterCorr && job.ArrayID != 0 && (r.Tables.Jobs.IsArray(ref.ID) || r.External(ref.ID).Array) {
-				if job.ArrayMaster() {
-					return a, r.evaluateUnmatched(job, ref.ID)
-				}
-				ref.Index = &job.ArrayIndex
-				if _, err := r.firstOrExternal(ref); err != nil && r.Has(feature.ElementDependencies) {
-					return a, r.evaluateUnmatched(job, ref.ID)
-				}
-			}
-		}
-		on, err := r.firstOrExternal(ref)
-		if err != nil {
-			return a, never // it was there in this entry, and is forgotten
-		}
-		if ref.Index == nil && on.ArrayID != 0 && r.anyFailed(on.ArrayID) {
-			a = afterFailure(a)
-		}
-		return r.evaluate(job, a, on)
-	})
+	r.evaluateAll(job, func(a core.Awaited) (core.Awaited, outcome) { return r.evaluateNow(job, a) })
 }
 
 // reviewAfter looks at what a record awaits of another, which has changed.
@@ -147,12 +121,6 @@ func (r *Resolver) reviewAfter(id core.JobID, on *core.Job) {
 		}
 		return r.evaluate(job, a, on)
 	})
-}
-
-// undecided reports whether a record still waits for what others do.
-func (r *Resolver) undecided(id core.JobID) bool {
-	job := r.Job(id)
-	return job != nil && job.State == core.JobPending && job.Awaits != nil && !job.Awaits.Never
 }
 
 // splitCorresponding gives those elements of an array records of their own whose counterparts are
@@ -184,57 +152,46 @@ func (r *Resolver) splitCorresponding(id core.JobID, on *core.Job) {
 	}
 }
 
-// evaluateAll evaluates each of what a staged record awaits, and draws the conclusion.
-func (r *Resolver) evaluateAll(job *core.Job, judge func(core.Awaited) (core.Awaited, outcome)) {
-	anyOf, done := job.Spec.On().AnyOf, false
-	var left, lost []core.Awaited
-	for _, awaited := range job.Awaits.List {
-		switch next, result := judge(awaited); result {
-		case open:
-			left = append(left, next)
-		case met:
-			done = true
-		case never:
-			lost = append(lost, awaited)
-		}
+// splitCorrespondingExternal gives those elements of an array records of their own whose counterparts have ended in the other system.
+func (r *Resolver) splitCorrespondingExternal(id core.JobID, x *core.ExternalJob) {
+	if !x.Array {
+		return
 	}
-	switch {
-	case anyOf && done, len(left)+len(lost) == 0:
-		job.Awaits = nil
-		r.NoteRelease(job)
-	case len(lost) > 0 && (!anyOf || len(left) == 0):
-		job.Awaits = &core.Awaits{List: lost, Never: true}
-	default:
-		job.Awaits = &core.Awaits{List: left}
-	}
-	r.SetPendingReason(job)
-	if job.Awaits != nil && job.Awaits.Never && job.Spec.On().EndIfInvalid {
-		reason, why := job.Awaits.Why()
-		r.Jobs.CancelUnsatisfiable(job, reason, why)
-	}
-}
-
-// SetPendingReason notes why a staged record that is pending waits, as far as the state knows. What
-// else there is the scheduler says.
-func (r *Resolver) SetPendingReason(job *core.Job) {
-	switch {
-	case job.Held != core.NotHeld:
-	case job.Awaits != nil:
-		reason, why := job.Awaits.Why()
-		r.Explain(job, reason, why)
-	default:
-		db.ClearReason(job)
-		if at, _ := job.Earliest(); at.After(r.At) {
-			reason, why := job.TooEarly()
-			r.Explain(job, reason, why)
+	for index := range r.Job(id).ArrayPending.All() {
+		if x.Completed.Contains(index) || x.Failed.Contains(index) {
+			r.TakeElement(id, index)
 		}
 	}
 }
 
-// NoteRelease restarts the age of a staged record that is pending.
-func (r *Resolver) NoteRelease(job *core.Job) {
-	if r.Has(feature.ReleaseTimes) {
-		old := job.Paused()
-		job.SetPause(core.Pause{Released: r.At, Recovery: old.Recovery, Backoff: old.Backoff, Freed: old.Freed, EarlierNodes: old.EarlierNodes})
+// reviewAfterExternal has the jobs reviewed that wait for one of the other system, whose record was old.
+func (r *Resolver) reviewAfterExternal(id core.JobID, old *core.ExternalJob) {
+	for _, job := range r.Tables.Jobs.AwaitingAnyPart(id) {
+		r.Step()
+		r.ToReview = append(r.ToReview, job.ID)
 	}
+	if old.Unfinished() {
+		r.ToReview = append(r.ToReview, r.waitingOfName(namesakeOf(old), map[jobName][]core.JobID{})...)
+	}
+}
+
+// reopenAtOnce is ReopenAll below feature.Backlog.
+func (r *Resolver) reopenAtOnce(corrected []*core.Job) {
+	byID := map[core.JobID][]*core.Job{}
+	for _, on := range corrected {
+		byID[on.ID] = append(byID[on.ID], on)
+		if on.ArrayID != 0 && on.ArrayID != on.ID {
+			byID[on.ArrayID] = append(byID[on.ArrayID], on)
+		}
+	}
+	for job := range r.Tables.Jobs.In(db.PhasePending) {
+		r.Step()
+		affected := func(d core.Dependency) bool {
+			return slices.ContainsFunc(byID[d.On.ID], func(on *core.Job) bool { return dependsOnResult(job, d, on) })
+		}
+		if job.Attempt == 0 && slices.ContainsFunc(job.Spec.On().Dependencies, affected) {
+			r.reopen(r.EditJob(job.ID))
+		}
+	}
+	r.failures = nil
 }
