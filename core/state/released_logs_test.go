@@ -15,13 +15,35 @@ import (
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
-// TestReleasedLogsReplayAsRecorded replays the logs of test/releasedlog/record.sh from their start and from each of
-// their snapshots. A failure means that an upgraded controller would diverge from that release: put the change behind
-// a feature level. Never record a release again to make this pass.
+// TestReleasedLogsReplayAsRecorded replays the logs of test/releasedlog/record.sh from their start, and a part after
+// each of their snapshots. A failure means that an upgraded controller would diverge from that release: put the change
+// behind a feature level. Never record a release again to make this pass.
 func TestReleasedLogsReplayAsRecorded(t *testing.T) {
+	const afterSnapshot = 40
+	eachReleasedLog(t, func(t *testing.T, log *releasedlog.Log) {
+		s := New()
+		replayReleased(t, log, s, len(log.Entries))
+		final := restoreReleased(t, log, log.Snapshots[len(log.Snapshots)-1])
+		want(t, "records at the end", snapshotRecords(t, s), snapshotRecords(t, final))
+		for _, saved := range log.Snapshots {
+			replayReleased(t, log, restoreReleased(t, log, saved), afterSnapshot)
+		}
+	})
+}
+
+func TestReleasedLogsReplayFromEachSnapshotToTheEnd(t *testing.T) {
+	testenv.Slow(t)
+	eachReleasedLog(t, func(t *testing.T, log *releasedlog.Log) {
+		for _, saved := range log.Snapshots {
+			replayReleased(t, log, restoreReleased(t, log, saved), len(log.Entries))
+		}
+	})
+}
+
+func eachReleasedLog(t *testing.T, test func(*testing.T, *releasedlog.Log)) {
 	for _, release := range testenv.Releases() {
-		for _, cluster := range []string{"new", "upgraded"} {
-			name := release.Name + "-" + cluster
+		for _, kind := range []string{"new", "upgraded", "arrays"} {
+			name := release.Name + "-" + kind
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				log, err := releasedlog.Read(filepath.Join("testdata", "logs", name+".gob.gz"))
@@ -29,10 +51,7 @@ func TestReleasedLogsReplayAsRecorded(t *testing.T) {
 					t.Fatalf("%v; record it: test/releasedlog/record.sh %s %s", err, release.Name, release.Commit)
 				}
 				want(t, "feature level", int(log.Entries[len(log.Entries)-1].Level), release.Level)
-				replayReleased(t, log, New())
-				for _, saved := range log.Snapshots {
-					replayReleased(t, log, restoreReleased(t, log, saved))
-				}
+				test(t, log)
 			})
 		}
 	}
@@ -51,11 +70,12 @@ func restoreReleased(t *testing.T, log *releasedlog.Log, saved releasedlog.Snaps
 	return s
 }
 
-// replayReleased applies the rest of a log, and stops at the first entry whose effect differs from the recording.
-func replayReleased(t *testing.T, log *releasedlog.Log, s *Store) {
+// replayReleased applies up to so many further entries, and stops at the first whose effect differs from the recording.
+func replayReleased(t *testing.T, log *releasedlog.Log, s *Store, most int) {
 	t.Helper()
 	from := s.View().Index()
-	for i, entry := range log.Entries[from:] {
+	rest := log.Entries[from:]
+	for i, entry := range rest[:min(most, len(rest))] {
 		index := from + uint64(i) + 1
 		s.Reach(entry.Level)
 		results, err := s.Apply(index, entry.At, entry.Commands)
@@ -67,10 +87,6 @@ func replayReleased(t *testing.T, log *releasedlog.Log, s *Store) {
 			t.Fatalf("replay from %d: entry %d at level %d differs: digest %s, recorded %s\n%s",
 				from, index, entry.Level, digest, entry.Digest, describeReleased(entry, outcomes))
 		}
-	}
-	if from == 0 {
-		final := log.Snapshots[len(log.Snapshots)-1]
-		want(t, "records at the end", snapshotRecords(t, s), snapshotRecords(t, restoreReleased(t, log, final)))
 	}
 }
 

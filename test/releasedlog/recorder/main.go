@@ -9,10 +9,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"log"
-	"maps"
 	"math/rand/v2"
 	"os"
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -36,15 +34,9 @@ func main() {
 	if len(os.Args) != 2 {
 		log.Fatal("usage: recorder PREFIX")
 	}
-	firstLevels := map[string]uint32{"new": wire.FeatureLevel, "upgraded": wire.FeatureLevel - 1}
-	for _, name := range slices.Sorted(maps.Keys(firstLevels)) {
-		r := newRecorder(firstLevels[name])
-		r.run()
-		path := fmt.Sprintf("%s-%s.gob.gz", os.Args[1], name)
-		must(r.log.Write(path))
-		fmt.Println(path)
-		r.printCounts()
-	}
+	newRecorder(wire.FeatureLevel).record("new", (*recorder).mixedLog)
+	newRecorder(wire.FeatureLevel-1).record("upgraded", (*recorder).mixedLog)
+	newRecorder(wire.FeatureLevel).record("arrays", (*recorder).arraysLog)
 }
 
 // recorder applies random commands, and records them with their effects.
@@ -66,7 +58,8 @@ func newRecorder(level uint32) *recorder {
 	}
 }
 
-func (r *recorder) run() {
+// record sets a cluster up, continues its log, and writes that to a file.
+func (r *recorder) record(name string, continueLog func(*recorder)) {
 	r.apply(r.firstSpec())
 	for _, name := range nodeNames {
 		r.apply(r.registerNode(name))
@@ -74,6 +67,14 @@ func (r *recorder) run() {
 	for _, name := range pluginNames {
 		r.apply(append(r.install(name, "1.0.0"), r.activate(name))...)
 	}
+	path := fmt.Sprintf("%s-%s.gob.gz", os.Args[1], name)
+	fmt.Println(path)
+	continueLog(r)
+	must(r.log.Write(path))
+}
+
+// mixedLog has every kind of command, two restores and, unless the cluster has this release's level, an upgrade.
+func (r *recorder) mixedLog() {
 	for len(r.log.Entries) < entries {
 		r.advanceTime()
 		switch len(r.log.Entries) {
@@ -92,6 +93,7 @@ func (r *recorder) run() {
 			r.apply(drafts...)
 		}
 	}
+	r.printCounts()
 }
 
 func (r *recorder) advanceTime() {
