@@ -1,6 +1,9 @@
 package config
 
-import "net"
+import (
+	"net"
+	"slices"
+)
 
 // withoutTLS ends the refusals of what would put a process on a network in the clear.
 const withoutTLS = "without TLS: configure certificates in the tls block (see rowel tls and docs/security.md), or set insecure = true on a trusted network"
@@ -38,7 +41,13 @@ func (c *Config) CheckAgent() error {
 	if c.Agent.Discover && !c.TLS.Enabled() {
 		k.addf("agent.discover", "requires TLS: configure the tls block, or list all controllers instead")
 	}
-	k.closed("agent.controllers", "would be contacted", withoutSockets(c.Agent.Controllers)...)
+	ports := withoutSockets(c.Agent.Controllers)
+	k.closed("agent.controllers", "would be contacted", ports...)
+	// Only a controller with insecure = true admits an agent there, so the file must say that too.
+	if at := slices.IndexFunc(ports, isLoopback); at >= 0 && !c.TLS.Enabled() && !c.Insecure {
+		k.addf("agent.controllers", `%q is not authenticated, and any local user could listen there: use the controller's socket, `+
+			`such as "unix:/var/lib/rowel/rowel.sock", configure the tls block, or set insecure = true`, ports[at])
+	}
 	return k.problems.err()
 }
 

@@ -98,8 +98,16 @@ raft {
 func TestAgentNeedsAController(t *testing.T) {
 	c := config.Default()
 	wants(t, c.CheckAgent(), "agent.controllers: is empty")
-	c.Agent.Controllers = []string{"127.0.0.1:6817"}
+	c.Agent.Controllers, c.Insecure = []string{"127.0.0.1:6817"}, true
 	wants(t, c.CheckAgent())
+}
+
+func TestAgentDoesNotTrustALoopbackPort(t *testing.T) {
+	c := config.Default()
+	for _, address := range []string{"127.0.0.1:6817", "localhost:6817", "[::1]:6817"} {
+		c.Agent.Controllers = []string{address}
+		wants(t, c.CheckAgent(), address, "unix:", "insecure = true")
+	}
 }
 
 func TestAgentOffLoopbackNeedsTLS(t *testing.T) {
