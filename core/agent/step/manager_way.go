@@ -13,6 +13,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/agent/internal/frame"
 	"github.com/rowelhq/rowel/core/agent/internal/steplink"
+	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -42,6 +43,10 @@ func DialManager(ctx context.Context, call *Call) Way {
 	if err != nil {
 		return nil
 	}
+	if !mayBeShim(conn) {
+		_ = conn.Close()
+		return nil
+	}
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
 	go func() {
 		for in := bufio.NewReader(conn); ; {
@@ -59,4 +64,18 @@ func DialManager(ctx context.Context, call *Call) Way {
 		}
 	}()
 	return managerWay{conn}
+}
+
+// mayBeShim reports whether root or this user listens at the other end. Once a shim is killed, any user can take the
+// name of its socket.
+func mayBeShim(conn *net.UnixConn) bool {
+	peer, err := localsock.Peer(conn)
+	if err != nil {
+		return false
+	}
+	if peer.Uid == 0 || int(peer.Uid) == os.Geteuid() {
+		return true
+	}
+	var proc syscall.Stat_t // a container's user namespace gives the node's root another ID, which owns /proc there
+	return syscall.Stat("/proc", &proc) == nil && peer.Uid == proc.Uid
 }
