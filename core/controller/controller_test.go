@@ -93,6 +93,21 @@ func submission() core.Submission {
 	}
 }
 
+func TestMetricsNameNoHiddenJob(t *testing.T) {
+	replica, _ := run(t, func(*config.Config) {})
+	runMeasuredJob(t, replica)
+	for privacy, jobs := range map[string]int{core.OthersRedacted: 1, core.OthersHidden: 0} {
+		spec, seen := replica.store.View().Spec()
+		spec.Rights.OthersJobs = privacy
+		if _, err := replica.member.Propose(t.Context(), core.ReplaceSpec{Spec: spec, Seen: seen, By: "root"}); err != nil {
+			t.Fatal(err)
+		}
+		if got := ofGPUJobs(busyGPUs)(replica); len(got) != jobs {
+			t.Errorf("with others_jobs = %q, the metrics have the jobs %v", privacy, got)
+		}
+	}
+}
+
 // TestMetricsReference compares what is served with docs/metrics.md.
 func TestMetricsReference(t *testing.T) {
 	replica, client := run(t, func(*config.Config) {})

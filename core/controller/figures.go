@@ -199,10 +199,11 @@ func ofPlugins(figure func(activation.Standing) float64) func(*Controller) map[s
 }
 
 // ofGPUJobs gives a figure for each running job that has it, and none where this controller does not lead.
+// Scrapers are not authenticated, so they get no job that is hidden from a viewer.
 func ofGPUJobs(figure func(core.GPUUsage) (float64, bool)) func(*Controller) map[string]float64 {
 	return func(c *Controller) map[string]float64 {
 		values := make(map[string]float64)
-		if !c.leading() {
+		if !c.leading() || c.store.View().Rules().Spec().Rights.OthersJobs == core.OthersHidden {
 			return values
 		}
 		for job, usage := range c.health.GPUUsage() {
