@@ -1,9 +1,11 @@
 package compat
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"syscall"
 	"testing"
 
@@ -29,6 +31,26 @@ on ctl-1 rowel init prod --controllers 'ctl-[1-2]' --from rowel-import --metrics
 join_all init.json
 on ctl-1 rowel apply --yes rowel-import/spec.hcl
 `
+
+// shareSettings continues setUpByRelease from feature level 9, until each daemon has stored a second version.
+const shareSettings = `
+on ctl-1 rowel config export >shared.hcl
+cat >>shared.hcl <<END
+controllers {
+  jobs { retention = "17m" }
+}
+nodes "n[1-2]" {
+  hooks { epilog = "/bin/true" }
+}
+END
+on ctl-1 rowel config apply shared.hcl
+`
+
+// The daemons' copies of the shared settings, below the working directory of onMachines.
+const (
+	controllerSettings = "ctl-1/var/lib/rowel/shared-settings.json"
+	agentSettings      = "n1/var/lib/rowel-agent/shared-settings.json"
+)
 
 // onMachines runs a script with the functions of testdata/machines.sh, and returns its working directory. $RELEASED and
 // $CURRENT are the two binaries.
@@ -66,7 +88,8 @@ type machineSettings struct {
 }
 
 // TestSetupFixtures reads the files that each release's "rowel init" and "rowel join" wrote. An archive has /etc/rowel
-// of each machine, without certificates and private keys: TestMachinesOfTheRelease covers those.
+// of each machine, without certificates and private keys: TestMachinesOfTheRelease covers those. From 0.7.0 it also has
+// two daemons' copies of the shared settings.
 func TestSetupFixtures(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
@@ -76,8 +99,7 @@ func TestSetupFixtures(t *testing.T) {
 		}
 		archive := filepath.Join(sourceTree(t), "test/compat/testdata", release.Name+"-setup.tar.gz")
 		if _, err := os.Stat(archive); err != nil && *update {
-			run(t, onMachines(t, release, setUpByRelease),
-				"tar", "--exclude=tls", "-czf", archive, "ctl-1/etc/rowel", "ctl-2/etc/rowel", "n1/etc/rowel")
+			recordSetup(t, release, archive)
 		} else if err != nil {
 			t.Fatalf("%v; run: make compat TESTFLAGS=-update", err)
 		}
@@ -98,7 +120,37 @@ func TestSetupFixtures(t *testing.T) {
 				t.Errorf("%s (-want +got):\n%s", machine, diff)
 			}
 		}
+		if release.Level >= 9 {
+			c.followsStored(controllerSettings, "controller", `jobs\.retention +shared:\d+ +"17m"`)
+			c.followsStored(agentSettings, "agent", `hooks\.epilog +shared:\d+ +"/bin/true"`)
+			c.followsStored(agentSettings, "agent", `hooks\.prolog +shared:\d+ +"/bin/true"`) // from the block "imported"
+		}
 	})
+}
+
+func recordSetup(t *testing.T, release testenv.Version, archive string) {
+	script, files := setUpByRelease, []string{"ctl-1/etc/rowel", "ctl-2/etc/rowel", "n1/etc/rowel"}
+	if release.Level >= 9 {
+		script, files = script+shareSettings, append(files, controllerSettings, agentSettings)
+	}
+	run(t, onMachines(t, release, script), append([]string{"tar", "--exclude=tls", "-czf", archive}, files...)...)
+}
+
+const followerConfig = `
+name            = "n1"
+shared_settings = true
+data_dir        = %[1]q
+agent { spool_dir = %[1]q }
+`
+
+// followsStored requires that a daemon would start with a setting from its stored copy of the shared settings.
+func (c *cluster) followsStored(file, role, setting string) {
+	c.t.Helper()
+	text := fmt.Sprintf(followerConfig, filepath.Join(c.dir, filepath.Dir(file))) + fixtureTLS
+	shown := c.rowel("config", "show", "--role", role, "--config", writeFile(c.t, c.dir, "follower.hcl", text))
+	if !regexp.MustCompile(setting).MatchString(shown) {
+		c.t.Errorf("%s does not give %s:\n%s", file, setting, shown)
+	}
 }
 
 // setUpMachines returns what setUpByRelease gives each machine.

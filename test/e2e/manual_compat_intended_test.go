@@ -19,53 +19,8 @@ type intendedDifference struct {
 	reason  string
 }
 
-var intendedDifferences = []intendedDifference{
-	{
-		release: "0.6.0", shell: allUpgraded, command: `^cat rowel-import/report.txt rowel-import/spec.hcl`,
-		status: "0", prints: "static {",
-		reason: "an import declares the nodes of slurm.conf",
-	},
-	{
-		release: "0.6.0", shell: allUpgraded, command: `^rowel simulate --trace gone.txt`,
-		status: "0", prints: "never started 0",
-		reason: "the jobs of a partition that slurm.conf lacks are replayed, as in 0.5.0",
-	},
-	{
-		release: "0.6.0", shell: allUpgraded, command: `^rowel simulate `,
-		status: "0", prints: "Mean waits from eligibility",
-		reason: "a comparison's text begins with its conclusion, and ends with a table of finished and lost work",
-	},
-	{
-		release: "0.6.0", shell: oldCommands, command: `^rowel (backup|snapshot) save`,
-		status: "1", prints: "upgrade rowel",
-		reason: "the command would discard a newer state as corrupt, so the cluster refuses it",
-	},
-	{
-		release: "0.6.0", shell: oldCommands, command: `^rowel backup (inspect|restore)`,
-		status: "65", prints: "no such file",
-		reason: "the page's backup was refused",
-	},
-	{
-		release: "0.6.0", shell: allUpgraded, command: `^rowel apply network.hcl`,
-		status: "0", prints: "is from an earlier release and not installed",
-		reason: "the shipped plugins have new versions",
-	},
-	{
-		release: "0.6.0", shell: oldCommands, command: `^rowel status`,
-		status: "0", prints: "outdated shipped plugins",
-		reason: "the command has installed its own version of a shipped plugin",
-	},
-	{
-		release: "0.6.0", shell: allUpgraded, command: `^rowel plugin activate heal`,
-		status: "0", prints: "cannot run it",
-		reason: "activation warns of a command that the nodes lack",
-	},
-	{
-		release: "0.6.0", shell: allUpgraded, command: `^rowel explain 1`,
-		status: "0", prints: "No node is blamed",
-		reason: "explain states the verdict on every failure",
-	},
-}
+// intendedDifferences are those since the last release, the only one whose manual is followed.
+var intendedDifferences = []intendedDifference{}
 
 func isIntended(release string, shell int, typed string, got commandOutcome) bool {
 	return slices.ContainsFunc(intendedDifferences, func(d intendedDifference) bool {
