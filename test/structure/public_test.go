@@ -31,7 +31,7 @@ var frozen = strings.Fields(`
 	core/mail core/oidc core/oidc/oidctest core/pki core/plugin core/plugin/meter core/probe core/recording
 	core/scaffold core/scheduler core/shadow core/simulation core/state core/supervisor core/trial
 	examples/cookbook/admission examples/cookbook/automation examples/cookbook/check examples/cookbook/policy plugins
-	kubernetes/node kubernetes/operator kubernetes/test/plane test/network test/testenv test/testguest`)
+	kubernetes/node kubernetes/operator kubernetes/test/plane test/network test/releasedlog test/testenv test/testguest`)
 
 // A release freezes every name that another module can import. This covers kubernetes/ too.
 func TestEveryPublicPackageIsListed(t *testing.T) {
