@@ -102,7 +102,7 @@ test-slurm: plugins
 compat: export ROWEL_RELEASES = $(RELEASES)
 compat: plugins ## check compatibility with every release, or with RELEASES="0.4.0 0.5.0"; needs the git history
 	CI=true go test $(TEST_OPTIONS) $(TAGS),compat -parallel 4 ./test/compat -buf '$(RUN_BUF)' $(TESTFLAGS)
-	CI=true go test $(TEST_OPTIONS) $(TAGS),compat -run '^Test(RollingUpgrade|ReleasedManual|.*OlderAgents)' ./test/e2e $(filter-out -update,$(TESTFLAGS))
+	CI=true go test $(TEST_OPTIONS) $(TAGS),compat -run '^Test(RollingUpgrade|UpgradeOfStores|ReleasedManual|.*OlderAgents)' ./test/e2e $(filter-out -update,$(TESTFLAGS))
 
 test-mutations: plugins ## check that each timed test fails when its watcher is disabled; some require root
 	go $(GOTEST) -v -run '^TestMutations$$' ./test/e2e -mutate

@@ -1,0 +1,77 @@
+//go:build compat
+
+package e2e
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/rowelhq/rowel/test/testenv"
+)
+
+// TestUpgradeOfStoresWithDifferentSnapshots starts this version on the stores of a release's three controllers. One
+// replays the whole log, and the others the parts after their snapshots, so a changed replay makes them diverge.
+func TestUpgradeOfStoresWithDifferentSnapshots(t *testing.T) {
+	t.Parallel()
+	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
+		c := &cluster{t: t, dir: t.TempDir(), binary: release.Binary(t)}
+		c.form(3, "", "")
+		agent := c.addAgent("n1", 4)
+		c.runDependentArrays()
+		for _, r := range c.replicas[1:] {
+			r.takeSnapshot()
+			c.runDependentArrays()
+		}
+		snapshots := map[float64]bool{}
+		for _, r := range c.replicas {
+			snapshots[r.metric(t, snapshotIndexMetric)] = true
+		}
+		if len(snapshots) != len(c.replicas) {
+			t.Fatalf("the controllers' snapshots are at the indexes %v, which must all differ", snapshots)
+		}
+
+		agent.stop()
+		last := c.leader().metric(t, `rowel_raft_index{of="commit"}`)
+		for _, r := range c.replicas {
+			r.kill()
+		}
+		for _, r := range c.replicas {
+			r.startUpgraded()
+		}
+		for _, r := range c.replicas {
+			eventually(t, hangTimeout, r.name+" is ready", r.ready)
+		}
+		for _, r := range c.replicas {
+			eventually(t, hangTimeout, r.name+" has the majority's state", func() bool {
+				return r.metric(t, `rowel_state_checkpoint_index{of="agreed"}`) > last
+			})
+		}
+	})
+}
+
+const snapshotIndexMetric = `rowel_raft_index{of="snapshot"}`
+
+// runDependentArrays leaves finished, failed, cancelled, held and waiting elements.
+func (c *cluster) runDependentArrays() {
+	first := c.sbatch("test $SLURM_ARRAY_TASK_ID != 2", "--array=0-3", "--hold")
+	second := c.sbatch("true", "--array=0-3", fmt.Sprint("--dependency=aftercorr:", first))
+	c.sbatch("true", "--array=0-3", "--job-name=series", fmt.Sprintf("--dependency=singleton,afterok:%s", second))
+	end := c.sbatch("true", fmt.Sprint("--dependency=afterany:", first))
+	c.rowel("cancel", fmt.Sprintf("%s_1", second))
+	c.rowel("release", first.String())
+	c.finish(end, hangTimeout)
+}
+
+// takeSnapshot restarts a controller with settings that make it take one at once, and again with its own.
+func (r *replica) takeSnapshot() {
+	const usual, eager = "raft {\n", "raft {\nsnapshot_threshold = 1\nsnapshot_interval = \"1s\"\n"
+	restart := func(old, with string) {
+		r.stop()
+		edit(r.t, r.config, old, with)
+		r.start()
+		eventually(r.t, hangTimeout, r.name+" is ready", r.ready)
+	}
+	restart(usual, eager)
+	eventually(r.t, hangTimeout, r.name+" has a snapshot", func() bool { return r.metric(r.t, snapshotIndexMetric) > 0 })
+	restart(eager, usual)
+}
