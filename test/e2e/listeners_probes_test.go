@@ -27,12 +27,10 @@ type listenerProbe struct {
 // listenerProbes has the rows of "Listeners" in docs/security.md. The first match applies.
 func listenerProbes(m *sharedMachine) []listenerProbe {
 	const spool = `unix /var/lib/(rowel-agent|rowel/\w+)`
-	var hello bytes.Buffer
-	_, _ = protodelim.MarshalTo(&hello, &wire.StepMessage{Job: 1, Attempt: 1, Caller: "probe"}) // a buffer cannot fail
 	return []listenerProbe{
 		{"API", `tcp 127.0.0.1:6817 .*`, m.probeViewer},
 		{"console", `tcp 127.0.0.1:6820 .*`, m.probePages("/", "/jobs", "/jobs/1", "/jobs/2", "/slurm/v0.0.42/jobs")},
-		{"Raft", `tcp 127.0.0.1:6821 .*`, m.admitsOnly(m.controller, nil)},
+		{"Raft", `tcp 127.0.0.1:6821 .*`, m.admitsOnly(m.controller)},
 		{"metrics", `tcp 127.0.0.1:6822 .*`, m.probePages("/metrics", "/readyz", "/debug/pprof/goroutine?debug=1")},
 		{"probes", `tcp (127.0.0.1|\*|0.0.0.0):6823 .*`, m.probePages("/livez", "/readyz", "/metrics", "/debug/pprof/goroutine?debug=1")},
 		{"direct links", `tcp 127.0.0.1:\d+ uid:0`, m.probeLinks},
@@ -40,10 +38,10 @@ func listenerProbes(m *sharedMachine) []listenerProbe {
 		{"controller's socket", `unix /var/lib/rowel/rowel.sock`, m.probeUser},
 		{"agent's socket", `unix /run/rowel/agent.sock`, m.probeUser},
 		{"agent's socket for jobs", spool + `/api/agent.sock`, m.probeUser},
-		{"steps", spool + `/steps`, m.admitsOnly(uidOfOwner, hello.Bytes())},
+		{"steps", spool + `/steps`, m.probeSteps},
 		{"shims, ssh sessions and shutdown", spool + `/(shims/\w+|ssh/\w+|shutdown.sock)`, m.probeForbidden},
-		{"step manager", `unix @rowel-steps-\w+`, m.admitsOnly(uidOfOwner, nil)},
-		{"step cgroups", `unixpacket @rowel-\w+-job.*`, m.admitsOnly(uidOfOwner, nil)},
+		{"step manager", `unix @rowel-steps-\w+`, m.admitsOnly(uidOfOwner)},
+		{"step cgroups", `unixpacket @rowel-\w+-job.*`, m.admitsOnly(uidOfOwner)},
 		{"go-systemd's journal client", `unixgram @[0-9a-f]{5}`, m.probeUnread},
 	}
 }
@@ -99,14 +97,14 @@ func (m *sharedMachine) closesOthers(l listener, greeting []byte) error {
 }
 
 // admitsOnly tells a refusal from a timeout: the admitted user's connection is older, and must still be open.
-func (m *sharedMachine) admitsOnly(uid int, greeting []byte) func(listener) error {
+func (m *sharedMachine) admitsOnly(uid int) func(listener) error {
 	return func(l listener) error {
-		admitted, err := m.dial(uid, l, greeting)
+		admitted, err := m.dial(uid, l, nil)
 		if err != nil {
 			return err
 		}
 		defer admitted.Close()
-		if err := m.closesOthers(l, greeting); err != nil {
+		if err := m.probeClosed(l); err != nil {
 			return err
 		}
 		_ = admitted.SetReadDeadline(time.Now().Add(50 * time.Millisecond))
@@ -115,6 +113,23 @@ func (m *sharedMachine) admitsOnly(uid int, greeting []byte) func(listener) erro
 		}
 		return nil
 	}
+}
+
+// probeSteps tries to take over the connection of the owner's srun. Under another name a user stays connected, and the
+// agent checks that user for each message: see TestStepsAreForTheJobsOwner in core.
+func (m *sharedMachine) probeSteps(l listener) error {
+	var hello bytes.Buffer
+	message := &wire.StepMessage{Job: 1, Attempt: 1, Caller: "probe", Copy: &wire.StepCopy{}}
+	_, _ = protodelim.MarshalTo(&hello, message) // a buffer cannot fail
+	owner, err := m.dial(uidOfOwner, l, hello.Bytes())
+	if err != nil {
+		return err
+	}
+	defer owner.Close()
+	if _, err := owner.Read(make([]byte, 1)); err != nil {
+		return fmt.Errorf("the owner gets no answer: %w", err)
+	}
+	return m.closesOthers(l, hello.Bytes())
 }
 
 func (m *sharedMachine) probeLinks(l listener) error {

@@ -41,10 +41,16 @@ func TestUpgradeOfStoresWithDifferentSnapshots(t *testing.T) {
 		for _, r := range c.replicas {
 			eventually(t, hangTimeout, r.name+" is ready", r.ready)
 		}
+		eventually(t, hangTimeout, "the leader has compared the states", func() bool {
+			return c.leader().metric(t, `rowel_state_checkpoint_index{of="agreed"}`) > last
+		})
 		for _, r := range c.replicas {
-			eventually(t, hangTimeout, r.name+" has the majority's state", func() bool {
-				return r.metric(t, `rowel_state_checkpoint_index{of="agreed"}`) > last
+			eventually(t, hangTimeout, r.name+" has a digest", func() bool {
+				return r.metric(t, `rowel_state_checkpoint_index{of="noted"}`) > last
 			})
+			if r.metric(t, "rowel_state_dissenters") > 0 || !r.ready() {
+				t.Errorf("%s reports a divergence, or has stopped", r.name)
+			}
 		}
 	})
 }
