@@ -107,7 +107,7 @@ func (m *sharedMachine) admitsOnly(uid int) func(listener) error {
 		if err := m.probeClosed(l); err != nil {
 			return err
 		}
-		_ = admitted.SetReadDeadline(time.Now().Add(50 * time.Millisecond))
+		_ = admitted.SetReadDeadline(time.Now().Add(time.Second)) // timeouts of two connections can fire in either order
 		if _, err := io.ReadAll(admitted); !errors.Is(err, os.ErrDeadlineExceeded) {
 			return fmt.Errorf("another user stays connected as long as UID %d", uid)
 		}
