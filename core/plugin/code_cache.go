@@ -186,10 +186,11 @@ func (c codeCache) seal() error {
 	return nil
 }
 
-// sum hashes the meter's version, and the names and contents of the code files and the metered module.
+// sum hashes the meter's version and architecture, on which the metered module depends, and the names and contents of
+// that module and the code files.
 func (c codeCache) sum() (string, error) {
 	hash := sha256.New()
-	fmt.Fprintf(hash, "meter %d\n", meter.Version)
+	fmt.Fprintf(hash, "meter %d %s\n", meter.Version, runtime.GOARCH)
 	for _, path := range append(c.files(), filepath.Join(c.dir, meteredFile)) {
 		if err := hashFile(hash, path); err != nil {
 			return "", fmt.Errorf("read the code cache: %w", err)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 	"time"
 
@@ -122,14 +123,19 @@ func TestCodeOfAnotherRewriterIsNotUsed(t *testing.T) {
 	must(t, err)
 	metered, err := os.ReadFile(filepath.Join(cache.dir, meteredFile))
 	must(t, err)
-	for version, same := range map[int]bool{meter.Version: true, meter.Version + 1: false} {
+	for version, same := range map[string]bool{
+		fmt.Sprint(meter.Version, " ", runtime.GOARCH):   true,
+		fmt.Sprint(meter.Version+1, " ", runtime.GOARCH): false,
+		fmt.Sprint(meter.Version, " riscv64"):            false,
+		"4":                                              false, // as release 0.7.0 wrote it
+	} {
 		hash := sha256.New()
-		fmt.Fprintf(hash, "meter %d\n%q %d\n", version, filepath.Base(machineCode(t, cfg.CacheDir)[0]), len(code))
+		fmt.Fprintf(hash, "meter %s\n%q %d\n", version, filepath.Base(machineCode(t, cfg.CacheDir)[0]), len(code))
 		hash.Write(code)
 		fmt.Fprintf(hash, "%q %d\n%s", meteredFile, len(metered), metered)
 		must(t, os.WriteFile(filepath.Join(cache.dir, sealFile), []byte(hex.EncodeToString(hash.Sum(nil))), 0o600))
 		if err := cache.check(); (err == nil) != same {
-			t.Errorf("version %d: %v", version, err)
+			t.Errorf("version %s: %v", version, err)
 		}
 	}
 }

@@ -9,7 +9,7 @@ install_debian curl=curl git=git make=make mkfs.ext4=e2fsprogs mount=mount clang
 	systemd-analyze=systemd runc=runc crun=crun shellcheck=shellcheck '/usr/lib/postgresql/*/bin/initdb=postgresql' \
 	/usr/sbin/pgbouncer=pgbouncer /usr/include/wasm32-wasi/stdlib.h={wasi-libc,libclang-rt-dev-wasm32}
 install_debian mksquashfs=squashfs-tools squashfuse=squashfuse fuse-overlayfs=fuse-overlayfs busybox-static mandoc=mandoc
-install_debian dnsmasq=dnsmasq-base
+install_debian dnsmasq=dnsmasq-base qemu-aarch64=qemu-user qemu-x86_64=qemu-user
 install_basic_tools
 install_slurm
 

@@ -2,6 +2,7 @@ package meter
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/rowelhq/rowel/core/plugin/internal/wasmfile"
 )
@@ -22,6 +23,11 @@ type rewriter struct {
 	regions []region
 	blocks  []block // that are open, the function's own first
 	calls   []bool  // of each loop to come: whether anything is called in it
+
+	signature   signature
+	locals      uint32 // with the parameters; the scratch locals follow
+	usesScratch bool
+	selects     map[int]byte // see typesOfSelects; nil until the first
 }
 
 // rewriteCode returns the bodies of the module's functions.
@@ -40,6 +46,7 @@ func (m *module) rewriteCode() ([][]byte, error) {
 	for i, body := range bodies {
 		body = untangle(u.cut(body), i)
 		w := rewriter{m: m, r: &wasmfile.Reader{Src: body}, out: make([]byte, 0, len(body)+len(body)/2+64)}
+		w.signature = itemOf(m.types, m.defined[i])
 		if err := w.function(); err != nil {
 			return nil, fmt.Errorf("function %d: %w", uint64(len(m.imports))+uint64(i), err)
 		}
@@ -49,8 +56,11 @@ func (m *module) rewriteCode() ([][]byte, error) {
 }
 
 func (w *rewriter) function() error {
-	for groups := w.r.U32(); groups > 0 && !w.r.Short; groups-- {
-		w.r.U32()
+	groups := w.r.U32()
+	firstGroup := w.r.At
+	w.locals = uint32(len(w.signature.params))
+	for left := groups; left > 0 && !w.r.Short; left-- {
+		w.locals += w.r.U32()
 		// A type of more than this byte would have what follows read as other code than wazero runs.
 		if typ := w.r.Byte(); !w.r.Short && (typ < v128 || typ > i32) && typ != funcref && typ != externref {
 			return fmt.Errorf("it has locals of the unsupported type %#02x", typ)
@@ -59,7 +69,8 @@ func (w *rewriter) function() error {
 	if w.r.Short {
 		return wasmfile.ErrCutOff
 	}
-	w.out = append(w.out, w.r.Src[:w.r.At]...)
+	firstInstruction := w.r.At
+	w.out = append(w.out, w.r.Src[:firstInstruction]...)
 	w.regions, w.blocks, w.calls = []region{{price: -1}}, []block{{}}, loopsThatCall(*w.r)
 	loops, err := w.loopsFirst()
 	if err != nil {
@@ -85,6 +96,10 @@ func (w *rewriter) function() error {
 		if region.refund > 0 {
 			putPaddedI64(w.out[region.refund:], price)
 		}
+	}
+	if w.usesScratch {
+		declared, code := w.out[firstGroup:firstInstruction], w.out[firstInstruction:]
+		w.out = slices.Concat(appendU32(nil, groups+2), declared, scratchLocals, code)
 	}
 	return nil
 }
@@ -132,6 +147,9 @@ func (w *rewriter) instruction() error {
 	w.regions[current].instructions++
 	from := w.r.At
 	op := w.r.Byte()
+	if w.replace(op) {
+		return nil
+	}
 	switch op {
 	case opCall, opRefFunc:
 		return w.mention(op)

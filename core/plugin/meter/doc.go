@@ -29,6 +29,11 @@
 // goroutine resumes. Instrument also ends a code path at a call that always panics (see unending). Both
 // changes keep variables in registers that wazero would otherwise spill for paths that are never taken.
 //
+// # Instructions that wazero compiles wrongly
+//
+// Instrument replaces some instructions on the architecture that it runs on (see replace.go). Its output therefore
+// differs between architectures, but the results and the fuel do not.
+//
 // # Isolation of the counter
 //
 // The global, the helpers and tick take indices after the module's own, and none is exported. As tick is the

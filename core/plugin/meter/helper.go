@@ -48,7 +48,7 @@ func (h *helpers) hostCall(index uint32) uint32 {
 		out = appendI64(append(out, opI64Const), HostCallUnits)
 		out = append(out, opI64Sub)
 		out = h.m.tickNow(appendU32(append(out, opGlobalSet), h.m.fuel()))
-		for p := range h.m.params[typ] {
+		for p := range uint32(len(h.m.types[typ].params)) {
 			out = appendU32(append(out, opLocalGet), p)
 		}
 		out = appendU32(append(out, opCall), index)

@@ -4,8 +4,8 @@ import (
 	"fmt"
 )
 
-// Version names what the rewriter makes. It changes whenever equal input gives other output.
-const Version = 4
+// Version names what the rewriter makes. It changes whenever equal input gives other output on one architecture.
+const Version = 5
 
 // The host offers ImportTick from ImportModule: an (i64) -> (i64) that is given what is
 // left in the counter, below zero when it was overdrawn, and returns what to put there.
@@ -49,7 +49,8 @@ func Instrument(module []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if most := maxSwelling*len(module) + slack; len(out) > most {
+	// Replacements do not count, so that every architecture accepts the same modules.
+	if most := maxSwelling*len(module) + slack + m.replacedBytes; len(out) > most {
 		return nil, fmt.Errorf("module too large after fuel metering: %d bytes, the limit is %d; it consists mostly of loops", len(out), most)
 	}
 	return out, nil

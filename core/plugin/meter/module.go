@@ -18,14 +18,17 @@ type module struct {
 	body [wasmfile.Sections][]byte // as read
 	has  [wasmfile.Sections]bool
 
-	params          []uint32 // of each type
-	imports         []uint32 // type of each imported function
-	defined         []uint32 // type of each function of the module's own
-	importedGlobals uint32
-	globals         uint32 // imported and own
+	types       []signature
+	imports     []uint32 // type of each imported function
+	defined     []uint32 // type of each function of the module's own
+	globalTypes []byte   // imported and own
 
-	helpers helpers
+	helpers       helpers
+	replacedBytes int // that replacements have added to the code
 }
+
+// signature is a function type.
+type signature struct{ params, results []byte }
 
 func parse(src []byte) (*module, error) {
 	if len(src) < len(wasmfile.Header) || string(src[:len(wasmfile.Header)]) != wasmfile.Header {
@@ -76,8 +79,7 @@ func (m *module) readTypes() error {
 		if form := r.Byte(); form != 0x60 && !r.Short {
 			return fmt.Errorf("the module declares a type of form %#x, but a plugin can have only function types", form)
 		}
-		m.params = append(m.params, uint32(len(r.Vector())))
-		r.Vector() // results
+		m.types = append(m.types, signature{params: r.Vector(), results: r.Vector()})
 		if r.Short {
 			return wasmfile.ErrCutOff
 		}
@@ -100,8 +102,8 @@ func (m *module) readImports() error {
 		case 2:
 			r.Limits()
 		case 3:
-			r.Take(2)
-			m.importedGlobals++
+			m.globalTypes = append(m.globalTypes, r.Byte())
+			r.Byte() // whether it is mutable
 		default:
 			return fmt.Errorf("the module has an import of unknown kind %d", kind)
 		}
@@ -110,7 +112,7 @@ func (m *module) readImports() error {
 		}
 	}
 	for _, index := range m.imports {
-		if int(index) >= len(m.params) {
+		if int(index) >= len(m.types) {
 			return fmt.Errorf("the module imports a function of the undefined type %d", index)
 		}
 	}
@@ -130,14 +132,25 @@ func (m *module) readFunctions() error {
 	return nil
 }
 
-// readGlobals only counts them; encode reads them again.
+// readGlobals only takes their types; encode reads them again, and checks their initial values.
 func (m *module) readGlobals() error {
 	r, n := m.count(wasmfile.SectionGlobal)
-	m.globals = m.importedGlobals + n
-	if r.Short || m.globals < n || uint64(n) > uint64(len(r.Src)) {
-		return wasmfile.ErrCutOff
+	for ; n > 0 && !r.Short; n-- {
+		m.globalTypes = append(m.globalTypes, r.Byte())
+		r.Byte() // whether it is mutable
+		for i := (instruction{}); i.op != opEnd && !r.Short; {
+			i, _ = readInstruction(r)
+		}
 	}
-	return nil
+	return r.Err()
+}
+
+// signatureOf returns the type of one of the original's functions.
+func (m *module) signatureOf(function uint32) signature {
+	if imports := uint32(len(m.imports)); function >= imports {
+		return itemOf(m.types, itemOf(m.defined, function-imports))
+	}
+	return m.types[m.imports[function]]
 }
 
 // function returns the index that a function of the original has in what is made of it.
@@ -154,14 +167,14 @@ func (m *module) function(index uint32) (uint32, error) {
 
 // global refuses an index that is not the module's.
 func (m *module) global(index uint32) error {
-	if index >= m.globals {
-		return fmt.Errorf("the module refers to global %d but has only %d", index, m.globals)
+	if index >= m.fuel() {
+		return fmt.Errorf("the module refers to global %d but has only %d", index, len(m.globalTypes))
 	}
 	return nil
 }
 
 // The indices of what is added.
 func (m *module) tick() uint32     { return uint32(len(m.imports)) }
-func (m *module) fuel() uint32     { return m.globals }
-func (m *module) tickType() uint32 { return uint32(len(m.params)) }
-func (m *module) bulkType() uint32 { return uint32(len(m.params)) + 1 }
+func (m *module) fuel() uint32     { return uint32(len(m.globalTypes)) }
+func (m *module) tickType() uint32 { return uint32(len(m.types)) }
+func (m *module) bulkType() uint32 { return uint32(len(m.types)) + 1 }

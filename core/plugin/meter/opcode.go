@@ -10,6 +10,8 @@ import (
 const (
 	i32        = 0x7f
 	i64        = 0x7e
+	f32        = 0x7d
+	f64        = 0x7c
 	v128       = 0x7b // the last of the numbers, from i32 down
 	funcref    = 0x70
 	externref  = 0x6f
@@ -63,6 +65,31 @@ const (
 	opRefFunc       = 0xd2
 	opBulk          = 0xfc
 	opSIMD          = 0xfd
+)
+
+// Opcodes of the instructions that are replaced, and of their replacements.
+const (
+	opI32Eq             = 0x46
+	opI64Eq             = 0x51
+	opI32Mul            = 0x6c
+	opI32RemS           = 0x6f
+	opI32RemU           = 0x70
+	opI32Or             = 0x72
+	opI32Shl            = 0x74
+	opI32ShrU           = 0x76
+	opI64Mul            = 0x7e
+	opI64RemS           = 0x81
+	opI64RemU           = 0x82
+	opI64Or             = 0x84
+	opF32Copysign       = 0x98
+	opF64Copysign       = 0xa6
+	opI32ReinterpretF32 = 0xbc
+	opI64ReinterpretF64 = 0xbd
+	opF32ReinterpretI32 = 0xbe
+	opF64ReinterpretI64 = 0xbf
+
+	simdI32x4Splat = 17 // behind opSIMD
+	simdBitselect  = 82
 )
 
 // Those behind opBulk: saturating conversions come before.
