@@ -123,8 +123,9 @@ func testGate(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	return fmt.Errorf("test call with a synthetic job: %w", fault)
 }
 
-// tryRule tries a proposed rule on the jobs that a specification allows.
-func (r *Registry) tryRule(ctx context.Context, p *plugin.Plugin, spec *core.ClusterSpec) (warnings []string, _ error) {
+// tryRule tries a proposed rule on the jobs that a specification allows. A mistake that only some jobs reach is no
+// reason to refuse a version that was active before, or one user's job could prevent a rollback.
+func (r *Registry) tryRule(ctx context.Context, p *plugin.Plugin, proposed *proposal) (warnings []string, _ error) {
 	if r.config.TryRule == nil {
 		return nil, nil
 	}
@@ -132,7 +133,10 @@ func (r *Registry) tryRule(ctx context.Context, p *plugin.Plugin, spec *core.Clu
 	g := Gate{Activation: core.Activation{PluginRef: core.PluginRef{Name: p.Manifest().Name}}, Inputs: p.Manifest().Inputs}
 	g.Call = func(ctx context.Context, request *abi.GateRequest) (abi.GateAnswer, error) {
 		answer, fault, err := p.GateJobs(ctx, request)
+		for i := range answer.Errors {
+			answer.Errors[i].Mistake = answer.Errors[i].Mistake && !proposed.wasActive
+		}
 		return answer, errors.Join(fault, err)
 	}
-	return r.config.TryRule(ctx, g, spec)
+	return r.config.TryRule(ctx, g, proposed.spec)
 }

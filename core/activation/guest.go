@@ -38,17 +38,18 @@ type guest struct {
 
 // keyOf returns equal keys for activations that can share a guest.
 func keyOf(a *core.Activation) string {
-	return strings.Join(append([]string{a.SHA256, a.Config, a.OnFailure}, a.Grants...), "\x00")
+	return strings.Join(append([]string{a.SHA256, a.Version, a.Config, a.OnFailure}, a.Grants...), "\x00")
 }
 
 // proposal is an activation that has not been written to the log yet.
 type proposal struct {
-	spec     *core.ClusterSpec // the specification that is applied with it, or nil
-	warnings []string          // from its trial jobs
+	spec      *core.ClusterSpec // the specification that is applied with it, or nil
+	warnings  []string          // from its trial jobs
+	wasActive bool              // its slot has had this version before
 }
 
-// loadAndTest provides a tested spare for an activation. It blocks while another plugin is being loaded. A proposed
-// activation must also pass the trial jobs.
+// loadAndTest provides a tested spare for an activation. It blocks while another plugin is being loaded. Only a
+// proposed one is tried on the cluster's jobs: whether an active plugin loads must not depend on what users submit.
 func (r *Registry) loadAndTest(ctx context.Context, view *state.View, a *core.Activation, proposed *proposal) error {
 	resume := watchdog.Pause(ctx) // a request may be compiling, which takes minutes under a CPU quota
 	hasToken := chans.Await(ctx, r.loadToken)
@@ -69,8 +70,10 @@ func (r *Registry) loadAndTest(ctx context.Context, view *state.View, a *core.Ac
 	err := r.selfTest(ctx, g.plugin)
 	switch {
 	case err != nil || proposed == nil:
+	case g.plugin.Manifest().Kind == abi.KindPolicy:
+		proposed.warnings, err = r.config.Rehearse(ctx, g.plugin)
 	case g.plugin.Manifest().Kind == abi.KindGate:
-		proposed.warnings, err = r.tryRule(ctx, g.plugin, proposed.spec)
+		proposed.warnings, err = r.tryRule(ctx, g.plugin, proposed)
 	default:
 		err = r.tryJobs(ctx, view, g.plugin)
 	}
@@ -89,7 +92,8 @@ func (r *Registry) loadAndTest(ctx context.Context, view *state.View, a *core.Ac
 	return nil
 }
 
-// selfTest calls a plugin with a synthetic input. Its error says why the plugin cannot be activated.
+// selfTest calls a plugin with a synthetic input. Its error says why the plugin cannot be activated. A policy has
+// none, because it may rely on the site's nodes.
 func (r *Registry) selfTest(ctx context.Context, p *plugin.Plugin) error {
 	switch p.Manifest().Kind {
 	case abi.KindAdmission:
@@ -104,7 +108,7 @@ func (r *Registry) selfTest(ctx context.Context, p *plugin.Plugin) error {
 		}
 		return testCheck(ctx, p, r.Data(p))
 	}
-	return r.config.Rehearse(ctx, p)
+	return nil
 }
 
 // loadAndConfigure compiles an activation's module and applies its configuration.
@@ -149,6 +153,7 @@ func (r *Registry) compile(ctx context.Context, view *state.View, a *core.Activa
 		closeAll(ctx, []*guest{{plugin: loaded}})
 		return nil, core.Errorf(core.Internal, "checksum mismatch in the stored module of plugin %s: install it again under another version", a.PluginRef)
 	}
+	loaded.SetVersion(a.Version)
 	return loaded, nil
 }
 

@@ -56,9 +56,9 @@ func newSite(t *testing.T) *site {
 	s := &site{t: t, store: state.New(), standby: standby}
 	s.Registry = New(Config{
 		Host: host, Limits: limits, View: func() *state.View { return s.store.View() }, Standby: []*plugin.Plugin{standby},
-		Rehearse: func(ctx context.Context, p *plugin.Plugin) error {
+		Rehearse: func(ctx context.Context, p *plugin.Plugin) ([]string, error) {
 			_, err := p.Cycle(ctx, sdktest.New().Nodes(1, 4, 1000).Queue(sdktest.Job{ID: 1}).Picture())
-			return err
+			return nil, err
 		},
 		Logger: hclog.NewNullLogger(),
 	})

@@ -21,9 +21,14 @@ func (r *Registry) Prepare(ctx context.Context, c core.ActivatePlugin) error {
 func (r *Registry) PrepareFor(ctx context.Context, c core.ActivatePlugin, spec *core.ClusterSpec) (warnings []string, _ error) {
 	proposed := &proposal{spec: spec}
 	err := r.prepareProposal(ctx, c, proposed)
+	subject := "rule " + c.Plugin.Name
+	if p := r.config.View().Plugin(c.Plugin); p != nil && p.Kind == core.PluginPolicy {
+		subject = "policy " + c.Plugin.String()
+	}
 	for i, warning := range proposed.warnings {
-		r.log.Warn("rule fails for some trial jobs", "plugin", c.Plugin.Name, "error", warning)
-		proposed.warnings[i] = "rule " + c.Plugin.Name + ": " + warning
+		r.log.Warn("plugin fails for some trial jobs",
+			"plugin", c.Plugin.Name, "plugin_version", c.Plugin.Version, "error", warning)
+		proposed.warnings[i] = subject + ": " + warning
 	}
 	return proposed.warnings, err
 }
@@ -61,6 +66,10 @@ func (r *Registry) prepareProposal(ctx context.Context, c core.ActivatePlugin, p
 	kind, name := c.Slot(p)
 	if r.hasGuest(slotKey{kind, name}, keyOf(a)) {
 		return nil
+	}
+	if slot := view.PluginSlot(kind, name); slot != nil {
+		isSame := func(earlier core.Activation) bool { return earlier.PluginRef == c.Plugin }
+		proposed.wasActive = slices.ContainsFunc(slot.Before, isSame)
 	}
 	return r.loadAndTest(ctx, view, a, proposed)
 }

@@ -37,8 +37,8 @@ type Config struct {
 	// Trusted lists the keys of which one must have signed a plugin that is installed or loaded. If it is empty, no
 	// signature is required.
 	Trusted []minisign.PublicKey
-	// Rehearse runs the activation test of a policy, and returns why it failed.
-	Rehearse func(ctx context.Context, policy *plugin.Plugin) error
+	// Rehearse runs the activation test of a policy that is not active yet, and returns why it failed.
+	Rehearse func(ctx context.Context, policy *plugin.Plugin) (warnings []string, err error)
 	// TryRule tests a scheduling rule on a specification, or on the cluster's if spec is nil.
 	TryRule func(ctx context.Context, rule Gate, spec *core.ClusterSpec) (warnings []string, err error)
 	Logger  hclog.Logger

@@ -70,7 +70,7 @@ func TestPluginThatDoesNotWorkNeverReplacesOneThatDoes(t *testing.T) {
 	s.run()
 	s.activate(note("good"))
 	s.wantDecided(`{"note":"good"}`)
-	bad := s.apply(core.ActivatePlugin{Plugin: mode, Config: `{"trap":true}`}).(core.Activated).Activation // it worked where it was prepared
+	bad := s.apply(core.ActivatePlugin{Plugin: mode, Config: `{"refuse":"told to"}`}).(core.Activated).Activation // it worked where it was prepared
 	s.until("the plugin failed", func() bool { return s.standing("").State == StandingFailed })
 	s.wantDecided(`{"note":"good"}`)
 	if got := s.standing(""); got.Index != bad.Index || !strings.Contains(got.Fault, "told to") {
@@ -80,6 +80,32 @@ func TestPluginThatDoesNotWorkNeverReplacesOneThatDoes(t *testing.T) {
 	s.wantDecided(`{"note":"good"}`)
 	if got := s.standing("").State; got != StandingActive {
 		t.Errorf("after the rollback it stands as %s", got)
+	}
+}
+
+func TestActivePolicyIsNotRehearsedWhenItLoads(t *testing.T) {
+	s := newSite(t)
+	s.config.Rehearse = func(context.Context, *plugin.Plugin) ([]string, error) {
+		return nil, core.Errorf(core.Conflict, "a job in the queue makes it fail")
+	}
+	s.apply(note("a")) // before a restart, or on another controller
+	s.run()
+	s.Settle(t.Context())
+	s.wantDecided(`{"note":"a"}`)
+}
+
+func TestRevisionRunsUnderItsOwnVersion(t *testing.T) {
+	s := newSite(t)
+	revision := core.PluginRef{Name: mode.Name, Version: mode.Version + "+da00fbb8"}
+	module := modeModule(t)
+	s.install(core.Plugin{Name: mode.Name, Version: revision.Version, Kind: core.PluginPolicy, SHA256: digest(module)}, module)
+	for _, ref := range []core.PluginRef{mode, revision} {
+		s.activate(core.ActivatePlugin{Plugin: ref})
+		policy, done := s.Take(core.DefaultPartition)
+		done()
+		if got := policy.Manifest().Version; got != ref.Version {
+			t.Errorf("%s runs as version %s", ref, got)
+		}
 	}
 }
 
@@ -187,7 +213,7 @@ func TestNewActivationHasACircuitOfItsOwn(t *testing.T) {
 func TestResetTriesAgainWhatDidNotStart(t *testing.T) {
 	s := newSite(t)
 	s.run()
-	s.apply(core.ActivatePlugin{Plugin: mode, Config: `{"trap":true}`})
+	s.apply(core.ActivatePlugin{Plugin: mode, Config: `{"refuse":"told to"}`})
 	s.until("the plugin failed", func() bool { return s.standing("").State == StandingFailed })
 	first := s.standing("").FaultAt
 	s.apply(core.ResetPlugin{Name: mode.Name})
@@ -204,7 +230,7 @@ func TestSettleWaitsForWhatTheStateWants(t *testing.T) {
 	s.run()
 	s.Settle(t.Context())
 	s.wantDecided(`{"note":"a"}`)
-	s.apply(core.ActivatePlugin{Plugin: mode, Config: `{"trap":true}`})
+	s.apply(core.ActivatePlugin{Plugin: mode, Config: `{"refuse":"told to"}`})
 	s.Settle(t.Context())
 	if got := s.standing("").State; got != StandingFailed {
 		t.Errorf("after settling it stands as %s", got)

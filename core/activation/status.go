@@ -76,7 +76,7 @@ func (r *Registry) statusOf(slot *core.PluginSlot, deciding map[*guest]bool) Sta
 func readStats(s *Standing, p *plugin.Plugin) {
 	stats := p.Stats()
 	manifest := p.Manifest()
-	s.PluginRef = cmp.Or(s.PluginRef, core.PluginRef{Name: manifest.Name, Version: manifest.Version}) // a revision's is longer
+	s.PluginRef = cmp.Or(s.PluginRef, core.PluginRef{Name: manifest.Name, Version: manifest.Version})
 	s.SHA256, s.Calls, s.Last, s.Fuel = p.SHA256(), stats.Cycles, stats.LastDuration, stats.LastFuel
 	s.Total, s.Memory = stats.Total, int64(stats.MemoryPages)<<16
 	for _, n := range stats.Strikes {

@@ -23,7 +23,7 @@ type policy struct{ *plugin.Plugin }
 
 // The scheduler finds the optional methods by type assertions.
 var (
-	_ scheduler.Policy         = policy{}
+	_ scheduler.Prober         = policy{}
 	_ scheduler.InputReader    = observedPolicy{}
 	_ scheduler.InputReader    = policy{}
 	_ scheduler.Waiter         = observedPolicy{}
@@ -45,6 +45,11 @@ func (p policy) Inputs() []string { return p.Manifest().Inputs }
 
 // Strike counts an invalid proposal.
 func (p policy) Strike(kind string, cause error) { p.Plugin.Strike(plugin.FaultKind(kind), cause) }
+
+// Probe implements scheduler.Prober.
+func (p policy) Probe(ctx context.Context, picture *abi.Picture) (*abi.Plan, error) {
+	return p.ProbePolicy(ctx, picture)
+}
 
 // WaitsOnFailure reports whether the site has refused the fallback.
 func (p policy) WaitsOnFailure() bool { return p.OnFailure() == core.OnFailureWait }
@@ -96,11 +101,6 @@ func (f observedPolicy) Inputs() []string {
 func (f observedPolicy) Open() bool {
 	f.Retry()
 	return f.policy.Open()
-}
-
-// Probe implements scheduler.Prober.
-func (f observedPolicy) Probe(ctx context.Context, picture *abi.Picture) error {
-	return f.ProbePolicy(ctx, picture)
 }
 
 // Unobserved implements scheduler.Observed.
@@ -163,7 +163,9 @@ func (c *Controller) openPlugins(ctx context.Context) (err error) {
 	}
 	c.registry = activation.New(activation.Config{
 		Host: c.pluginHost, Limits: c.limits(), View: c.store.View, Standby: local, Trusted: trusted,
-		Rehearse: func(ctx context.Context, p *plugin.Plugin) error { return c.scheduler.Rehearse(ctx, policy{p}) },
+		Rehearse: func(ctx context.Context, p *plugin.Plugin) ([]string, error) {
+			return c.scheduler.Rehearse(ctx, policy{p})
+		},
 		TryRule: func(ctx context.Context, rule activation.Gate, spec *core.ClusterSpec) ([]string, error) {
 			return c.scheduler.TryRule(ctx, schedulerGate(rule), spec)
 		},

@@ -100,12 +100,19 @@ func (p *Plugin) readManifest(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.log = p.log.With("plugin", p.manifest.Name, "plugin_version", p.manifest.Version)
-	p.output.log = p.log
+	p.SetVersion(p.manifest.Version)
 	return nil
 }
 
-// Manifest returns the plugin's description of itself.
+// SetVersion gives the plugin the version under which it is installed, such as "1.0.0+da00fbb8" for a revision. Its
+// manifest, errors and log lines then have that one. Call it before another goroutine uses the plugin.
+func (p *Plugin) SetVersion(version string) {
+	p.manifest.Version = version
+	p.log = p.log.With("plugin", p.manifest.Name, "plugin_version", version)
+	p.output.log = p.log
+}
+
+// Manifest returns the plugin's description of itself, with the version of SetVersion.
 func (p *Plugin) Manifest() abi.Manifest { return p.manifest }
 
 // SHA256 returns the hexadecimal digest of the module's bytes. It is empty for native code.
@@ -124,13 +131,13 @@ func (p *Plugin) Cycle(ctx context.Context, picture *abi.Picture) (*abi.Plan, er
 	return p.cycle(ctx, counted, picture)
 }
 
-// ProbePolicy is Cycle without a plan, and a failure is not counted.
-func (p *Plugin) ProbePolicy(ctx context.Context, picture *abi.Picture) error {
-	_, err := p.cycle(ctx, probing, picture)
+// ProbePolicy is Cycle, but a failure is not counted, and its error is one line for users.
+func (p *Plugin) ProbePolicy(ctx context.Context, picture *abi.Picture) (*abi.Plan, error) {
+	plan, err := p.cycle(ctx, probing, picture)
 	if fault, isFault := errors.AsType[*Fault](err); isFault {
-		return errors.New(faultText(fault))
+		return nil, errors.New(faultText(fault))
 	}
-	return err
+	return plan, err
 }
 
 func (p *Plugin) cycle(ctx context.Context, mode callMode, picture *abi.Picture) (*abi.Plan, error) {

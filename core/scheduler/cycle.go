@@ -37,6 +37,9 @@ func (s *Scheduler) cycle(ctx context.Context, view *state.View, force bool) (to
 		s.reserved.byPolicy = map[Policy][]core.ExpectedStart{}
 		s.reserved.all = s.reserved.stored.Load(view, view.Priorities(s.clock()).With(site))
 		s.preemptions = inheritPreemptions(view)
+		for _, a := range assignments {
+			s.pipelineOf(a.policy).faultyJobs.inherits = true
+		}
 	}
 	if inherits && len(s.reserved.all) > 0 {
 		s.inheritClaims(view, assignments[1:])

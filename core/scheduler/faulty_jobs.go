@@ -2,8 +2,8 @@ package scheduler
 
 import (
 	"context"
-	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
@@ -11,101 +11,140 @@ import (
 	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/scheduler/internal/gate"
-	"github.com/rowelhq/rowel/core/scheduler/internal/input"
-	"github.com/rowelhq/rowel/core/scheduler/internal/window"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
 // One user's job must not switch a policy off for all users. After a fault, the scheduler looks for the jobs without
-// which the policy works. If they are one user's, they wait, and are passed to the policy only now and then. In such a
-// cycle the policy may fail again, and the fallback may then start them.
+// which the policy works (fault_search.go). A pending one waits, and is passed to the policy only now and then. In such
+// a cycle the policy may fail again, and the fallback may then start it. One that has started is masked in the input.
 
 const (
-	culpritBudget = 2 * time.Second // of one search; the next is no sooner than firstCulpritRetry
-
 	firstCulpritRetry = 30 * time.Second
 	lastCulpritRetry  = 10 * time.Minute
 )
 
-// Prober is a Policy that can be called without consequences.
-type Prober interface {
-	// Probe makes a call that its circuit breaker does not count, and returns the fault.
-	Probe(ctx context.Context, picture *abi.Picture) error
-	// Reset closes the circuit breaker and forgets the faults so far.
-	Reset()
-}
+// policyFails begins the reason of such a job, behind the policy's name. core/internal/faultyjobs reads it.
+const policyFails = "the policy fails for this job: "
 
-// faultyJobs are the jobs for which one policy fails.
+// faultyJobs are the jobs for which the policies of one pipeline fail. Only the substitute's has several policies.
 type faultyJobs struct {
-	jobs     map[core.JobID]faultyJob
-	edition  uint64    // changes with the jobs that wait
-	searched time.Time // when a search last found none
+	jobs    map[core.JobID]faultyJob // the pending ones
+	edition uint64                   // changes with the jobs that wait
+	streak  bisect.Streak
+
+	inherits bool // the next window may have jobs that an earlier leader has found
 }
 
 type faultyJob struct {
-	spec    *core.JobSpec
-	reason  string
-	backoff time.Duration
-	retry   time.Time // zero: the job is shown to the policy again
+	spec          *core.JobSpec
+	policy, cause string
+	backoff       time.Duration
+	retry         time.Time // zero: the job is shown to the policy again
 }
 
-// asGate returns the rule that defers the culprits, if there are any.
-func (c *faultyJobs) asGate(policy string, view *state.View, now time.Time) []gate.Gate {
-	for id, known := range c.jobs {
+func (f faultyJob) waits() bool { return !f.retry.IsZero() }
+
+func (f faultyJob) reason() string { return f.policy + ": " + policyFails + f.cause }
+
+// add makes a pending job wait, twice as long as the last time.
+func (f *faultyJobs) add(job *core.Job, policy, cause string, now time.Time) {
+	backoff := min(max(2*f.jobs[job.ID].backoff, firstCulpritRetry), lastCulpritRetry)
+	faulty := faultyJob{spec: job.Spec, policy: policy, cause: cause, backoff: backoff, retry: now.Add(backoff)}
+	lazymap.Set(&f.jobs, job.ID, faulty)
+	f.edition++
+}
+
+// inherit takes a new leader's faulty jobs from their pending reasons, and reports whether it has found any.
+func (f *faultyJobs) inherit(policy string, jobs []*eligible.Candidate, now time.Time) (found bool) {
+	if !f.inherits {
+		return false
+	}
+	f.inherits = false
+	prefix := faultyJob{policy: policy}.reason()
+	for _, c := range jobs {
+		cause, isFaulty := strings.CutPrefix(c.Job.Message, prefix)
+		if isFaulty && c.Job.Reason == core.ReasonPolicy && !f.jobs[c.ID].waits() {
+			f.add(c.Job, policy, cause, now)
+			found = true
+		}
+	}
+	return found
+}
+
+// asGates returns a rule for each policy that fails for jobs, which defers them.
+func (f *faultyJobs) asGates(view *state.View, now time.Time) (gates []gate.Gate) {
+	var policies []string
+	for id, known := range f.jobs {
 		switch job := view.Job(id); {
 		case job == nil || job.State != core.JobPending || job.Spec != known.spec:
-			delete(c.jobs, id)
-		case !known.retry.IsZero() && !now.Before(known.retry):
+			delete(f.jobs, id)
+			continue
+		case known.waits() && !now.Before(known.retry):
 			known.retry = time.Time{}
-			c.jobs[id], c.edition = known, c.edition+1
+			f.jobs[id] = known
+			f.edition++
+		}
+		if !slices.Contains(policies, known.policy) {
+			policies = append(policies, known.policy)
 		}
 	}
-	if len(c.jobs) == 0 {
-		return nil
-	}
-	call := func(_ context.Context, r *abi.GateRequest) (answer abi.GateAnswer, _ error) {
-		for _, job := range r.Jobs {
-			if known := c.jobs[core.JobID(job.ID)]; !known.retry.IsZero() {
-				answer.Defer(job.ID, known.reason)
+	for _, policy := range slices.Sorted(slices.Values(policies)) {
+		call := func(_ context.Context, r *abi.GateRequest) (answer abi.GateAnswer, _ error) {
+			for _, job := range r.Jobs {
+				if known := f.jobs[core.JobID(job.ID)]; known.waits() && known.policy == policy {
+					answer.Defer(job.ID, policyFails+known.cause)
+				}
 			}
+			return answer, nil
 		}
-		return answer, nil
+		gates = append(gates, gate.Gate{Name: policy, Edition: [2]uint64{0, f.edition}, Call: call})
 	}
-	return []gate.Gate{{Name: policy, Edition: [2]uint64{0, c.edition}, Call: call}}
+	return gates
 }
 
-// findFaultyJobs follows a fault of a pass's policy.
-func (s *Scheduler) findFaultyJobs(ctx context.Context, p *pipeline, r pass) {
-	prober, canProbe := r.policy.(Prober)
-	now := r.scope.Now
-	if !canProbe || now.Sub(p.faultyJobs.searched).Abs() < firstCulpritRetry {
-		return
-	}
-	var b input.Builder
-	b.Optional.Finished.Ignored = true
-	declareInputs(&b.Optional, r.policy, s.config.Loads, r.view)
-	found := bisect.Culprits(p.window.Jobs, culpritBudget, func(jobs []*eligible.Candidate) error {
-		part := &window.Window{Queue: &p.queue}
-		for _, c := range jobs {
-			alone := *c
-			alone.Alternative, part.Jobs = 0, append(part.Jobs, &alone)
+// keepReasons gives the faulty jobs of the window their reasons, in place of those of the fallback's plan.
+func (f *faultyJobs) keepReasons(q *eligible.Queue, jobs []*eligible.Candidate) {
+	faulty := map[core.JobID]*core.Job{}
+	for _, c := range jobs {
+		if f.jobs[c.ID].waits() {
+			faulty[c.ID] = c.Job
 		}
-		return prober.Probe(ctx, s.buildProbe(&b, part))
-	})
-	jobs := slices.Collect(maps.Keys(found))
-	ofOthers := func(c *eligible.Candidate) bool { return c.Job.Spec.User != jobs[0].Job.Spec.User }
-	if ctx.Err() != nil || len(jobs) == 0 || slices.ContainsFunc(jobs, ofOthers) {
-		p.faultyJobs.searched = now
+	}
+	q.Waits = slices.DeleteFunc(q.Waits, func(w core.Wait) bool { return faulty[w.Job] != nil })
+	for _, c := range jobs {
+		if job := faulty[c.ID]; job != nil {
+			q.SetReason(job, gate.Because(f.jobs[c.ID].reason()))
+			delete(faulty, c.ID) // it may have several candidates
+		}
+	}
+}
+
+// isolateFaultyJobs follows a fault of a pass's policy. It forgives the fault if some jobs are its cause.
+func (s *Scheduler) isolateFaultyJobs(ctx context.Context, p *pipeline, r pass) {
+	prober, canProbe := r.policy.(Prober)
+	if !canProbe {
 		return
 	}
-	for c, cause := range found {
-		backoff := min(max(2*p.faultyJobs.jobs[c.ID].backoff, firstCulpritRetry), lastCulpritRetry)
-		reason := "the policy fails for this job: " + cause.Error()
-		lazymap.Set(&p.faultyJobs.jobs, c.ID, faultyJob{spec: c.Job.Spec, reason: reason, backoff: backoff, retry: now.Add(backoff)})
-		s.log.Warn("policy fails for one job, which waits", "plugin", r.policy.Name(), "job", c.Job.DisplayID(), "error", cause)
+	search := s.newFaultSearch(p, prober, r.view)
+	if found := search.culprits(ctx); len(found) > 0 {
+		p.input.Optional.Masked = search.stillMasked()
+		s.isolate(p, prober, found)
 	}
-	p.faultyJobs.edition++
-	p.queue.PollAt(now.Add(backlogInterval))
-	prober.Reset()
+}
+
+// isolate keeps some jobs from a policy, and closes its circuit breaker.
+func (s *Scheduler) isolate(p *pipeline, policy Prober, found []culprit) {
+	for _, c := range found {
+		if c.job.State == core.JobPending {
+			p.faultyJobs.add(c.job, policy.Name(), c.cause, p.queue.Now)
+		} else {
+			lazymap.Set(&p.input.Optional.Masked, c.job.ID, true)
+		}
+	}
+	first := found[0]
+	s.log.Warn("policy fails for some jobs, which are kept from it", "plugin", policy.Name(), "jobs", len(found),
+		"job", first.job.DisplayID(), "state", first.job.State, "error", first.cause)
+	p.queue.PollAt(p.queue.Now.Add(backlogInterval))
+	policy.Reset()
 }

@@ -204,7 +204,7 @@ func (s *Scheduler) buildInput(ctx context.Context, p *pipeline, r pass, reuse b
 	defer done()
 	// The first pass has reported to the shadow on the jobs that share CPUs.
 	cycle.Gates = decidingRules(cycle.Gates, s.scorer.Scores, r.scope.Sharing.JobsPerCPU == 0)
-	cycle.Gates = append(cycle.Gates, p.faultyJobs.asGate(r.policy.Name(), r.view, r.scope.Now)...)
+	cycle.Gates = append(cycle.Gates, p.faultyJobs.asGates(r.view, r.scope.Now)...)
 	_, substitutes := r.policy.(substitute)
 	if len(cycle.Gates) == 0 && !substitutes {
 		p.gates = gate.Stage{}

@@ -96,6 +96,11 @@ func (s *Scheduler) runPass(ctx context.Context, p *pipeline, r pass) (Outcome, 
 	if err := s.buildInput(ctx, p, r, !r.force && p.isAnswered()); err != nil {
 		return Outcome{}, err
 	}
+	if p.faultyJobs.inherit(r.policy.Name(), p.window.Jobs, p.queue.Now) {
+		if err := s.buildInput(ctx, p, r, false); err != nil {
+			return Outcome{}, err
+		}
+	}
 	out := p.outcome()
 	out.Cycle = s.number
 	out.Unchanged = !r.force && p.isAnswered()
@@ -136,15 +141,18 @@ func (s *Scheduler) callPolicy(ctx context.Context, p *pipeline, r pass, out *Ou
 	out.FellBack = out.FellBack || result.FellBack
 	if result.Fault != nil {
 		out.Fault = (*Fault)(result.Fault)
-		if !slices.Contains(StrikeKinds(), result.Fault.Kind) {
-			s.findFaultyJobs(ctx, p, r)
-		}
+		s.isolateFaultyJobs(ctx, p, r)
+	} else if !result.FellBack && len(p.window.Jobs) > 0 {
+		p.faultyJobs.streak.End()
 	}
 	if err != nil {
 		return core.Plan{}, err
 	}
 	out.Policy = result.Policy
 	plan := p.planOf(result, &s.config, s.newProber(ctx, p, r.view).consents)
+	if result.Fault != nil && !s.config.SkipReasons {
+		p.faultyJobs.keepReasons(&p.queue, p.window.Jobs)
+	}
 	if _, substitutes := r.policy.(substitute); substitutes {
 		plan.Starts = slices.DeleteFunc(plan.Starts, func(s core.Start) bool { return p.blocked[leaderOf(r.view, s.Job)] })
 		plan.Preempts = slices.DeleteFunc(plan.Preempts, func(s core.Preempt) bool { return p.blocked[leaderOf(r.view, s.Job)] })

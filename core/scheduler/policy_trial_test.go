@@ -21,7 +21,7 @@ func TestRehearsalProposesNothing(t *testing.T) {
 	c := newCluster(t, size(4, 1024))
 	id := c.submit(2)
 	honest := newPolicy("honest@1.0.0", firstFit)
-	if err := c.scheduler(scheduler.Config{}, honest, honest).Rehearse(t.Context(), honest); err != nil {
+	if _, err := c.scheduler(scheduler.Config{}, honest, honest).Rehearse(t.Context(), honest); err != nil {
 		t.Fatal(err)
 	}
 	if honest.called() != 1 || len(c.commands) != 0 || c.job(id).State != core.JobPending {
@@ -51,7 +51,7 @@ func TestRehearsalSaysWhyAPlanWouldBeThrownAway(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t) // an empty queue: only a made-up one shows the fault
 			bad := newPolicy("bad@1.0.0", test.answer)
-			err := c.scheduler(scheduler.Config{}, bad, bad).Rehearse(t.Context(), bad)
+			_, err := c.scheduler(scheduler.Config{}, bad, bad).Rehearse(t.Context(), bad)
 			if err == nil || !strings.Contains(err.Error(), test.says) {
 				t.Errorf("got %v, want an error that says %q", err, test.says)
 			}
@@ -82,7 +82,7 @@ func TestShippedPolicyPassesItsRehearsal(t *testing.T) {
 		}
 		return plan, nil
 	})
-	if err := c.scheduler(scheduler.Config{}, easy, easy).Rehearse(t.Context(), easy); err != nil {
+	if _, err := c.scheduler(scheduler.Config{}, easy, easy).Rehearse(t.Context(), easy); err != nil {
 		t.Fatal(err)
 	}
 	if easy.called() != 2 || starts == 0 {

@@ -8,6 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
+	"github.com/rowelhq/rowel/core/scheduler/internal/gate"
 	"github.com/rowelhq/rowel/core/scheduler/internal/input"
 	"github.com/rowelhq/rowel/core/scheduler/internal/inventory"
 	"github.com/rowelhq/rowel/core/scheduler/internal/validate"
@@ -30,7 +31,7 @@ type Observed interface {
 
 // prober makes the probes of one pass.
 type prober struct {
-	call   func(Policy, *abi.Picture) (*abi.Plan, string)
+	call   func(Policy, *core.Job, *abi.Picture) (*abi.Plan, string)
 	s      *Scheduler
 	p      *pipeline
 	view   *state.View
@@ -45,11 +46,17 @@ type placement struct {
 }
 
 func (s *Scheduler) newProber(ctx context.Context, p *pipeline, view *state.View) *prober {
-	call := func(policy Policy, picture *abi.Picture) (*abi.Plan, string) {
+	call := func(policy Policy, job *core.Job, picture *abi.Picture) (*abi.Plan, string) {
 		if observed, ok := policy.(Observed); ok {
 			policy = observed.Unobserved()
 		}
 		result, _ := s.caller.Call(ctx, policy, picture, func(plan *abi.Plan) error { return validate.WellFormed(picture, plan) })
+		if prober, canProbe := policy.(Prober); canProbe && result.Fault != nil {
+			found := []culprit{{job, result.Fault.Text}}
+			if s.newFaultSearch(p, prober, view).worksWithout(ctx, found) {
+				s.isolate(p, prober, found)
+			}
+		}
 		return cmp.Or(result.Plan, &abi.Plan{}), result.Policy // a call without a plan accepts nothing
 	}
 	return &prober{call, s, p, view, map[Policy]*input.Builder{}}
@@ -67,11 +74,17 @@ func (x *prober) policyOf(c *eligible.Candidate) Policy {
 
 // ask shows a policy a candidate as an ordinary job that may use some nodes. With vacate, those appear to be free.
 func (x *prober) ask(policy Policy, c eligible.Candidate, rows []int, vacate bool) (answer placement) {
+	if faulty := x.p.faultyJobs.jobs[c.ID]; faulty.waits() {
+		return placement{reason: gate.Because(faulty.reason())}
+	}
 	q, b := &x.p.queue, x.inputs[policy]
 	if b == nil {
 		b = &input.Builder{}
 		b.Optional.Finished.Ignored, x.inputs[policy] = true, b
 		declareInputs(&b.Optional, policy, x.s.config.Loads, x.view)
+		if own := x.s.pipelines[policy]; own != nil {
+			b.Optional.Masked = own.input.Optional.Masked
+		}
 	}
 	request := *c.Request
 	request.Set, request.Split = q.Match.Sets.AddRows(rows), nil
@@ -83,7 +96,7 @@ func (x *prober) ask(policy Policy, c eligible.Candidate, rows []int, vacate boo
 			nodes.CPUsFree[row], nodes.MemoryFree[row] = nodes.CPUs[row], nodes.Memory[row]
 		}
 	}
-	plan, author := x.call(policy, picture)
+	plan, author := x.call(policy, c.Job, picture)
 	answer.reason = cluster.Verdict{Reason: core.ReasonPriority}
 	for _, proposal := range plan.Proposals {
 		nodes := plan.NodesOf(proposal)

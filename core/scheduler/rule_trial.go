@@ -17,6 +17,9 @@ import (
 // maxTrialJobs bounds the jobs of each kind in TryRule.
 const maxTrialJobs = 50
 
+// shortTrial is the time limit of most trial jobs.
+const shortTrial = 10 * time.Minute
+
 // TryRule calls a rule that is not active yet: with a job for each partition, QOS and account of a specification, which
 // is the cluster's if nil, and with recent jobs. It has no effect. An error means that the rule fails for all of them,
 // or has a mistake in its text; other failures are warnings. Any goroutine may call it.
@@ -77,36 +80,47 @@ func finishedJobs(view *state.View) iter.Seq[*core.Job] {
 // trialRequests returns small, large and unlimited requests for each partition, and a small one for each QOS and account. What
 // one does not name is its user's default.
 func trialRequests(rules *cluster.Rules) (requests []*core.JobSpec) {
-	const short = 10 * time.Minute
-	spec := rules.Spec()
-	user := "trial"
-	if at := slices.IndexFunc(spec.Users, func(u core.User) bool { return u.Name != "root" }); at >= 0 {
-		user = spec.Users[at].Name
-	}
+	spec, user := rules.Spec(), trialUser(rules, nil)
 	add := func(r core.JobSpec) {
-		r.Name, r.User, r.UID, r.GID = "trial", user, 60000, 60000
-		r.Nodes, r.CPUsPerTask = cmp.Or(r.Nodes, 1), 1
-		r.Tasks, r.MemoryMiB = r.Nodes, 1024
-		rules.Assign(&r)
-		if r.Account == "" && len(spec.Accounts) > 0 {
-			r.Account = spec.Accounts[0].Name
-		}
-		requests = append(requests, &r)
+		r.MemoryMiB = 1024
+		requests = append(requests, trialRequest(rules, user, r))
 	}
 	for _, p := range firstOf(spec.Partitions) {
 		if p.MaxTime == 0 && p.TimeLimit == 0 {
 			add(core.JobSpec{Partition: p.Name, TimeLimit: core.Unlimited})
 		}
-		add(core.JobSpec{Partition: p.Name, TimeLimit: short})
+		add(core.JobSpec{Partition: p.Name, TimeLimit: shortTrial})
 		add(core.JobSpec{Partition: p.Name, Nodes: 2, Gres: "gpu:1", TimeLimit: 48 * time.Hour})
 	}
 	for _, q := range firstOf(spec.QOS) {
-		add(core.JobSpec{QOS: q.Name, TimeLimit: short})
+		add(core.JobSpec{QOS: q.Name, TimeLimit: shortTrial})
 	}
 	for _, a := range firstOf(spec.Accounts) {
-		add(core.JobSpec{Account: a.Name, TimeLimit: short})
+		add(core.JobSpec{Account: a.Name, TimeLimit: shortTrial})
 	}
 	return requests
+}
+
+// trialUser returns a user of the specification other than root and some others, or else a synthetic one.
+func trialUser(rules *cluster.Rules, except []string) string {
+	for _, user := range rules.Spec().Users {
+		if user.Name != "root" && !slices.Contains(except, user.Name) {
+			return user.Name
+		}
+	}
+	return "trial"
+}
+
+// trialRequest completes a request with one CPU for each node, and with its user's defaults.
+func trialRequest(rules *cluster.Rules, user string, r core.JobSpec) *core.JobSpec {
+	r.Name, r.User, r.UID, r.GID = "trial", user, 60000, 60000
+	r.Nodes, r.CPUsPerTask = cmp.Or(r.Nodes, 1), 1
+	r.Tasks = r.Nodes
+	rules.Assign(&r)
+	if accounts := rules.Spec().Accounts; r.Account == "" && len(accounts) > 0 {
+		r.Account = accounts[0].Name
+	}
+	return &r
 }
 
 func firstOf[T any](list []T) []T { return list[:min(len(list), maxTrialJobs)] }

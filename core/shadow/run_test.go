@@ -113,3 +113,33 @@ func TestShadowWithoutComponentsIsComparedOnTheOtherJobs(t *testing.T) {
 		t.Errorf("it reports %+v", r)
 	}
 }
+
+func TestOneJobDoesNotEndAShadowsTrial(t *testing.T) {
+	testenv.Slow(t)
+	host, err := plugin.Open(t.Context(), plugin.Config{CacheDir: testguest.CodeCache(t)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	policy, err := host.Load(t.Context(), "mode.wasm", testguest.Module(t, "test/testdata/policies/mode"), plugin.Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer policy.Close(context.Background())
+	picture := sdktest.New().Nodes(2, 4, 0).Run(sdktest.Job{ID: 1}, 0).Queue(sdktest.Job{ID: 2, User: "eve"}).Picture()
+	for config, isBroken := range map[string]bool{`{"poison":"eve"}`: false, `{"trap":true}`: true} {
+		if err := policy.Configure(t.Context(), plugin.Settings{Config: []byte(config)}); err != nil {
+			t.Fatal(err)
+		}
+		policy.Reset()
+		s := New(nil)
+		s.begin(policy, core.Activation{Index: 1})
+		for range 3 {
+			s.stand(true)
+			s.Show(picture, sdk.Policy{}.Run(picture), time.Millisecond, 1)
+			s.ask(t.Context(), policy, <-s.shown)
+		}
+		if faults := s.Report().Faults; faults != 3 || policy.Open() != isBroken {
+			t.Errorf("%s: %d faults, and the circuit breaker is open: %v", config, faults, policy.Open())
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/plancheck"
+	"github.com/rowelhq/rowel/sdk/synthetic"
 )
 
 const (
@@ -185,6 +186,7 @@ func (s *Shadow) begin(policy *plugin.Plugin, at core.Activation) {
 
 // ask gives one picture to the policy and returns how long it took.
 func (s *Shadow) ask(ctx context.Context, policy *plugin.Plugin, cycle shown) time.Duration {
+	policy.Retry()
 	if policy.Open() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -204,10 +206,12 @@ func (s *Shadow) ask(ctx context.Context, policy *plugin.Plugin, cycle shown) ti
 			policy.Strike(plugin.FaultMalformed, err)
 		}
 	}
+	fuel := policy.Stats().LastFuel
 	if err == nil {
 		s.state, err = s.state.With(plan.State)
+	} else if s.worksWithoutJobs(ctx, policy, cycle.picture) {
+		policy.Reset() // a user's job is the cause, which must not end the trial
 	}
-	fuel := policy.Stats().LastFuel
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err != nil {
@@ -218,6 +222,23 @@ func (s *Shadow) ask(ctx context.Context, policy *plugin.Plugin, cycle shown) ti
 	}
 	s.account.compare(cycle, plan, took, fuel)
 	return took
+}
+
+// worksWithoutJobs reports whether a policy has valid plans for an input without its jobs, and for a synthetic job.
+func (s *Shadow) worksWithoutJobs(ctx context.Context, policy *plugin.Plugin, picture *abi.Picture) bool {
+	empty := *picture
+	empty.Jobs, empty.Running, empty.Finished = abi.JobColumns{}, abi.RunningColumns{}, abi.FinishedColumns{}
+	empty.Components, empty.Alternatives = abi.ComponentColumns{}, abi.AlternativeColumns{}
+	empty.Promises, empty.Reclaims.Job = abi.PromiseColumns{}, nil
+	job := synthetic.Job{ID: 1, User: "trial", Name: "trial", Limit: time.Hour}
+	plain := synthetic.New().Nodes(1, 4, 4096).Queue(job)
+	for _, input := range []*abi.Picture{&empty, plain.Picture()} {
+		input.Data = abi.NewData(s.state, picture.Data.Feeds()...)
+		if plan, err := policy.ProbePolicy(ctx, input); err != nil || plancheck.Check(input, plan) != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // Report says what came of it so far on this leader. It is the zero value where no policy is tried.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/user"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -91,14 +92,14 @@ func longestGaps(moments []time.Time, most int) []time.Duration {
 }
 
 // TestPolicyThatTurnsBadIsUndoneWithoutARestart activates a policy that passes its trial
-// and fails once a certain user submits: the embedded policy decides, status says what to
+// and fails for every job on the real node: the embedded policy decides, status says what to
 // do, and the operator's commands help.
 func TestPolicyThatTurnsBadIsUndoneWithoutARestart(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
 	policy := c.installPolicy(t, "mode")
-	_, _, err := c.client.ActivatePlugin(t.Context(), core.ActivatePlugin{Plugin: policy, Config: `{"poison":"tester"}`})
+	_, _, err := c.client.ActivatePlugin(t.Context(), core.ActivatePlugin{Plugin: policy, Config: `{"bad_node":"n1"}`})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +110,7 @@ func TestPolicyThatTurnsBadIsUndoneWithoutARestart(t *testing.T) {
 		}
 	}
 	status, _, _ := cli(t, c, "", "status")
-	if !strings.Contains(status, "rowel plugin reset mode") || !strings.Contains(status, "poisoned by tester") {
+	if !strings.Contains(status, "rowel plugin reset mode") || !strings.Contains(status, "confused by n1") {
 		t.Errorf("status does not say what happened and what to do:\n%s", status)
 	}
 	if out, _, _ := cli(t, c, "", "plugin", "list"); !strings.Contains(out, " open ") {
@@ -132,6 +133,49 @@ func TestPolicyThatTurnsBadIsUndoneWithoutARestart(t *testing.T) {
 	}
 	if job := c.finish(c.submit(c.script("last", ""))[0], hangTimeout); !strings.HasPrefix(job.PlacedBy().Policy, "backfill@") {
 		t.Errorf("after deactivation the job was placed by %q", job.PlacedBy().Policy)
+	}
+}
+
+// TestOneJobDoesNotSwitchAPolicyOff has a policy without a fallback fail for the only job in the queue.
+func TestOneJobDoesNotSwitchAPolicyOff(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 3, "")
+	c.addAgent("n1", 2)
+	policy := c.installPolicy(t, "mode")
+	activate := func(note string) {
+		config := fmt.Sprintf(`{"poison":"eve","note":%q}`, note)
+		command := core.ActivatePlugin{Plugin: policy, Config: config, OnFailure: core.OnFailureWait}
+		if _, _, err := c.client.ActivatePlugin(t.Context(), command); err != nil {
+			t.Fatal(err)
+		}
+	}
+	activate("first")
+	faulty := c.script("faulty", "")
+	faulty.Spec.User = "eve"
+	warning := regexp.MustCompile(fmt.Sprintf("policy %s fails for job %d, .*poisoned by eve", policy, c.submit(faulty)[0]))
+	for _, event := range []struct {
+		name   string
+		happen func()
+	}{
+		{"the submission", func() {}},
+		{"another activation", func() { activate("second") }},
+		{"a rollback", func() { c.rowel("plugin", "rollback", "mode") }},
+		{"a restart", func() {
+			for _, r := range c.replicas {
+				r.kill()
+			}
+			for _, r := range c.replicas {
+				r.start()
+			}
+			c.leader()
+		}},
+		{"a failover", func() { c.leader().kill() }},
+	} {
+		event.happen()
+		if job := c.finish(c.submit(c.script("plain", ""))[0], hangTimeout); job.PlacedBy().Policy != policy.String() {
+			t.Errorf("after %s, a job is placed by %q", event.name, job.PlacedBy().Policy)
+		}
+		eventually(t, hangTimeout, "every controller names the job after "+event.name, func() bool { return c.allWarn(warning) })
 	}
 }
 

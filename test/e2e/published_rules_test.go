@@ -233,6 +233,8 @@ func TestRuleFailsForOneJobOnly(t *testing.T) {
 	c.awaitJob(long, "%R", "site: too long")
 	c.awaitJob(private, "%R", "site: private")
 	c.awaitOutput("plugin list", `site@\S+ +rule .* active +rule 1 \(script `)
+	c.rowel("plugin", "deactivate", "site")
+	c.rowel("plugin", "rollback", "site") // although recent jobs reach its misspelt field
 	c.cancelAll()
 	if status := c.rowel("status"); strings.Contains(status, "rule site") {
 		t.Errorf("without the jobs, the status is\n%s", status)

@@ -12,7 +12,7 @@ import (
 )
 
 // One user's job must not stop an automation for everybody. If a request fails again and again, but passes without
-// some jobs of one user, the runner skips their events in it, and leaves them out of its lists for a while.
+// some jobs of a few users, the runner skips their events in it, and leaves them out of its lists for a while.
 
 const (
 	failuresBeforeSearch = 3
@@ -34,6 +34,7 @@ type culprits struct {
 	searched int                  // the number of jobs in the request of the last search
 	skipped  map[uint64]bool      // until a call succeeds
 	unlisted map[uint64]time.Time // until then
+	streak   bisect.Streak
 }
 
 // hide returns a request without the culprits.
@@ -54,7 +55,14 @@ func without(request *abi.AutomationRequest, inEvents, inLists func(job uint64) 
 	return &less
 }
 
-func (c *culprits) noteSuccess() { c.failures, c.searched, c.skipped = 0, 0, nil }
+// noteSuccess follows a request whose effects are committed.
+func (c *culprits) noteSuccess(request *abi.AutomationRequest) {
+	hasPassed := func(e abi.Event) bool { return e.Job != nil && !c.skipped[e.Job.ID] }
+	if slices.ContainsFunc(request.Events, hasPassed) || len(request.Pending)+len(request.Running) > len(c.unlisted) {
+		c.streak.End()
+	}
+	c.failures, c.searched, c.skipped = 0, 0, nil
+}
 
 // noteFailure searches a failed request, unless that has been done for the same jobs.
 func (c *culprits) noteFailure(ctx context.Context, isolation Isolation, request *abi.AutomationRequest, now time.Time) {
@@ -63,24 +71,67 @@ func (c *culprits) noteFailure(ctx context.Context, isolation Isolation, request
 		return
 	}
 	c.searched = len(users)
-	found := bisect.Culprits(slices.Sorted(maps.Keys(users)), searchBudget, func(jobs []uint64) error {
-		isOther := func(job uint64) bool {
-			_, shown := slices.BinarySearch(jobs, job)
-			return !shown
-		}
-		part := without(request, isOther, isOther)
-		part.Data = request.Data.Clone()
-		return isolation.Probe(ctx, part)
-	})
-	jobs := slices.Sorted(maps.Keys(found))
-	if ctx.Err() != nil || slices.ContainsFunc(jobs, func(job uint64) bool { return users[job] != users[jobs[0]] }) {
+	found := bisect.Search[uint64]{
+		Try: func(shown map[uint64]bool) error {
+			isOther := func(job uint64) bool { return !shown[job] }
+			part := without(request, isOther, isOther)
+			part.Data = request.Data.Clone()
+			return isolation.Probe(ctx, part)
+		},
+		Owner:  func(job uint64) string { return users[job] },
+		Budget: searchBudget,
+	}.Culprits(slices.Sorted(maps.Keys(users)))
+	noneHasPassed := len(found) == len(users)
+	if len(found) == 0 || ctx.Err() != nil || (noneHasPassed && !c.worksForPlainJobs(ctx, isolation, request)) {
 		return
 	}
-	for _, job := range jobs {
+	c.searched = 0
+	for _, job := range slices.Sorted(maps.Keys(found)) {
 		lazymap.Set(&c.skipped, job, true)
 		lazymap.Set(&c.unlisted, job, now.Add(unlistedFor))
 		isolation.Skipping(job, found[job])
 	}
+}
+
+// worksForPlainJobs reports whether all jobs of a request may be blamed. The request must pass with plain jobs in their
+// place, and the automation must not have failed for too many users in a row.
+func (c *culprits) worksForPlainJobs(ctx context.Context, isolation Isolation, request *abi.AutomationRequest) bool {
+	for _, user := range usersOf(request) {
+		if !c.streak.Add(user) {
+			return false
+		}
+	}
+	isHidden := func(uint64) bool { return false }
+	plain := without(request, isHidden, isHidden)
+	plain.Data = request.Data.Clone()
+	for i, e := range plain.Events {
+		if e.Job != nil {
+			plain.Events[i].Job = new(plainJob(e.Job))
+		}
+	}
+	for _, list := range [][]abi.JobInfo{plain.Pending, plain.Running} {
+		for i := range list {
+			list[i] = plainJob(&list[i])
+		}
+	}
+	return isolation.Probe(ctx, plain) == nil
+}
+
+// plainJob returns a small job of a synthetic user, in the state and on the nodes of another.
+func plainJob(job *abi.JobInfo) abi.JobInfo {
+	plain := abi.JobInfo{
+		ID: job.ID, Attempt: job.Attempt, Name: "trial", User: "trial", UID: 60000, WorkDir: "/",
+		Account: job.Account, Parents: job.Parents, QOS: job.QOS, Partition: job.Partition, Charge: job.Charge,
+		State: job.State, Nodes: job.Nodes, CPUs: 1, MemoryMiB: 1024, Billing: 1,
+		TimeSeconds: 3600, Submitted: job.Submitted, Start: job.Start, End: job.End, RunSeconds: max(job.RunSeconds, 1),
+	}
+	if job.Request != nil {
+		plain.Request = &abi.Submission{
+			JobName: plain.Name, Partition: plain.Partition,
+			Nodes: 1, Tasks: 1, CPUsPerTask: 1, TimeSeconds: plain.TimeSeconds,
+		}
+	}
+	return plain
 }
 
 // usersOf returns the owner of each job in a request.

@@ -11,11 +11,14 @@ import (
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
-// picky fails for each request with an event of a job named odd.
-type picky struct{ skipped []uint64 }
+// picky fails for each request with an event of a job named odd, or of any job if it is broken.
+type picky struct {
+	isBroken bool
+	skipped  []uint64
+}
 
-func (*picky) Probe(_ context.Context, r *abi.AutomationRequest) error {
-	if slices.ContainsFunc(r.Events, func(e abi.Event) bool { return e.Job.Name == "odd" }) {
+func (p *picky) Probe(_ context.Context, r *abi.AutomationRequest) error {
+	if slices.ContainsFunc(r.Events, func(e abi.Event) bool { return p.isBroken || e.Job.Name == "odd" }) {
 		return errors.New("trap")
 	}
 	return nil
@@ -27,12 +30,15 @@ func TestOneUsersJobDoesNotStopAnAutomation(t *testing.T) {
 	for name, test := range map[string]struct {
 		jobs          [][2]string // name and user
 		seen, skipped []uint64
+		isBroken      bool
 	}{
-		"alone":     {jobs: [][2]string{{"odd", "ann"}}},
-		"one user":  {jobs: [][2]string{{"odd", "ann"}, {"plain", "bob"}, {"odd", "ann"}}, seen: []uint64{2}, skipped: []uint64{1, 3}},
-		"two users": {jobs: [][2]string{{"odd", "ann"}, {"plain", "bob"}, {"odd", "cy"}}},
+		"alone":      {jobs: [][2]string{{"odd", "ann"}}, skipped: []uint64{1}},
+		"broken":     {jobs: [][2]string{{"plain", "ann"}}, isBroken: true},
+		"four users": {jobs: [][2]string{{"odd", "ann"}, {"odd", "bob"}, {"odd", "cy"}, {"odd", "di"}}},
+		"one user":   {jobs: [][2]string{{"odd", "ann"}, {"plain", "bob"}, {"odd", "ann"}}, seen: []uint64{2}, skipped: []uint64{1, 3}},
+		"two users":  {jobs: [][2]string{{"odd", "ann"}, {"plain", "bob"}, {"odd", "cy"}}, seen: []uint64{2}, skipped: []uint64{1, 3}},
 	} {
-		s, plugin := newSite(t, 0), &picky{}
+		s, plugin := newSite(t, 0), &picky{isBroken: test.isBroken}
 		var seen []uint64
 		r := s.native("test", []string{abi.InputJobStarts}, nil, nil)
 		r.Isolation = plugin

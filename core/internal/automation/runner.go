@@ -154,7 +154,7 @@ func (r *Runner) Step(ctx context.Context, now time.Time) (again time.Time, _ er
 		return r.notBefore, err
 	}
 	r.budgets.seen(request.Budgets)
-	r.culprits.noteSuccess()
+	r.culprits.noteSuccess(request)
 	return r.schedule(request, &answer, now), nil
 }
 

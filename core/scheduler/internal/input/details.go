@@ -105,12 +105,16 @@ func (c *detailCache) addAges(columns *abi.JobColumns, jobs []*eligible.Candidat
 }
 
 // addRunning writes the details of the running jobs, once for each of their nodes.
-func (c *detailCache) addRunning(columns *abi.RunningColumns, source eligible.Source) {
+func (c *detailCache) addRunning(columns *abi.RunningColumns, source eligible.Source, masked map[core.JobID]bool) {
 	rows, row := columns.Len(), 0
 	columns.JobDetails, columns.User, columns.Start = newDetails(&c.runningCells, rows), make([]uint32, rows), make([]int64, rows)
 	for job := range source.Allocated() {
 		for ; row < rows && columns.Job[row] == uint64(job.ID); row++ {
 			details := c.of(job.ID, job)
+			if masked[job.ID] {
+				details = new(*details)
+				details.name, details.comment, details.hints = c.strings.textOf(""), c.strings.textOf(""), nil
+			}
 			c.setRow(&columns.JobDetails, row, details, details.partition)
 			columns.User[row], columns.Start[row] = c.strings.addText(details.user), job.StartedAt.UnixMilli()
 		}

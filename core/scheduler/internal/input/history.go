@@ -21,7 +21,7 @@ const (
 type FinishedJobs struct {
 	// Unseen is the number of newest jobs that no committed plan has answered. The caller resets it.
 	Unseen int
-	// Ignored leaves the list empty, because another input of the same policy has it.
+	// Ignored adds no job to the list, because another input of the same policy follows them.
 	Ignored bool
 
 	jobs  []*core.Job // oldest first
@@ -39,17 +39,24 @@ func (f *FinishedJobs) update(view *state.View) {
 	f.jobs = slices.Delete(f.jobs, 0, max(0, len(f.jobs)-max(minFinished, f.Unseen)))
 }
 
-func (f *FinishedJobs) add(c *abi.FinishedColumns, d *dictionary, view *state.View) {
+// Jobs returns those of the last input, and the masked ones. The caller must not change the list.
+func (f *FinishedJobs) Jobs() []*core.Job { return f.jobs }
+
+func (f *FinishedJobs) add(c *abi.FinishedColumns, d *dictionary, view *state.View, masked map[core.JobID]bool) {
 	if !f.Ignored {
 		f.update(view)
 	}
-	n := len(f.jobs)
+	jobs := f.jobs
+	if len(masked) > 0 {
+		jobs = slices.DeleteFunc(slices.Clone(jobs), func(job *core.Job) bool { return masked[job.ID] })
+	}
+	n := len(jobs)
 	c.Job, c.Sequence = make([]uint64, n), make([]uint64, n)
 	c.Submitted, c.Start, c.End = make([]int64, n), make([]int64, n), make([]int64, n)
 	for _, column := range []*[]uint32{&c.User, &c.Account, &c.Name, &c.State, &c.RunTime, &c.Limit, &c.Nodes, &c.CPUs} {
 		*column = make([]uint32, n)
 	}
-	for i, job := range f.jobs {
+	for i, job := range jobs {
 		c.Job[i], c.Sequence[i] = uint64(job.ID), job.ModifyIndex
 		c.User[i], c.Account[i] = d.add(job.Spec.User), d.add(job.Spec.Account)
 		c.Name[i], c.State[i] = d.add(job.Spec.Name), d.add(job.State.String())

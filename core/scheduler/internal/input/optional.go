@@ -24,6 +24,10 @@ type Optional struct {
 	View     *state.View // needed only with Names
 	Finished FinishedJobs
 
+	// Masked has started jobs for which the policy fails. While they run, they appear without the texts that their users
+	// chose. Once they have finished, they are left out.
+	Masked map[core.JobID]bool
+
 	data    plugindata.Reader
 	details detailCache
 }
@@ -49,7 +53,7 @@ func (o *Optional) add(p *abi.Picture, d *dictionary, w *window.Window) {
 		o.details.addPending(&p.Jobs.JobDetails, w.Jobs)
 	}
 	if o.Has(abi.InputRunning) {
-		o.details.addRunning(&p.Running, q.Source)
+		o.details.addRunning(&p.Running, q.Source, o.Masked)
 	}
 	if o.Has(abi.InputLabels) {
 		o.details.addLabels(&p.Nodes, q)
@@ -65,7 +69,7 @@ func (o *Optional) add(p *abi.Picture, d *dictionary, w *window.Window) {
 	}
 	if view, real := q.Source.(*state.View); real { // a synthetic cluster has no history
 		if o.Has(abi.InputFinished) {
-			o.Finished.add(&p.Finished, d, view)
+			o.Finished.add(&p.Finished, d, view, o.Masked)
 		}
 		if o.Has(abi.InputUsage) {
 			addUsage(&p.Usage, d, view, q.Now)

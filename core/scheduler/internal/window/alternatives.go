@@ -43,10 +43,14 @@ func (w *Window) expand(size int) (reordered bool) {
 
 // assignRows notes each job's first row, and the rows of the jobs that have several.
 func (w *Window) assignRows() {
-	w.alternatives = nil
 	for row := len(w.Jobs) - 1; row >= 0; row-- {
 		w.selected.rows[w.Jobs[row].Record] = uint32(row + 1)
 	}
+	w.assignAlternatives()
+}
+
+func (w *Window) assignAlternatives() {
+	w.alternatives = nil
 	if !w.hasAlternatives {
 		return
 	}

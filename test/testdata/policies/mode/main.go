@@ -1,5 +1,6 @@
 // A policy that behaves as its configuration says: like backfill, unless it is told to
-// refuse the configuration, to start nothing, to trap always, or to trap once a user has a job in the queue.
+// refuse the configuration, to start nothing, to trap always, to trap once a user has a job in the queue, or to trap for
+// any job once a node has joined.
 package main
 
 import (
@@ -17,12 +18,14 @@ var version = "1.0.0"
 
 const schema = `{"type": "object", "additionalProperties": false, "properties": {
 	"idle": {"enum": ["silently", "explained"]},
-	"refuse": {"type": "string"}, "trap": {"type": "boolean"}, "poison": {"type": "string"}, "note": {"type": "string"}}}`
+	"refuse": {"type": "string"}, "trap": {"type": "boolean"}, "poison": {"type": "string"}, "note": {"type": "string"},
+	"bad_node": {"type": "string"}}}`
 
 var (
-	trap   bool
-	poison string
-	idle   string
+	trap    bool
+	poison  string
+	idle    string
+	badNode string
 )
 
 func main() {}
@@ -36,7 +39,7 @@ func init() {
 
 func configure(config json.Value) error {
 	trap, poison = config.Get("trap").Bool(false), config.Get("poison").Text("")
-	idle = config.Get("idle").Text("")
+	idle, badNode = config.Get("idle").Text(""), config.Get("bad_node").Text("")
 	if why := config.Get("refuse").Text(""); why != "" {
 		return errors.New(why)
 	}
@@ -51,6 +54,9 @@ func schedule(c *sdk.Cycle) {
 		if poison != "" && c.String(c.Jobs.User[job]) == poison {
 			panic("poisoned by " + poison)
 		}
+	}
+	if c.Jobs.Len() > 0 && slices.ContainsFunc(c.Nodes.Name, func(name uint32) bool { return c.String(name) == badNode }) {
+		panic("confused by " + badNode)
 	}
 	switch idle {
 	case "":
