@@ -42,6 +42,7 @@ func (s clusterService) status(ctx context.Context) *wire.StatusResponse {
 	status.Warnings = append(status.Warnings, s.server.rootTokenWarnings(id)...)
 	status.Warnings = append(status.Warnings, s.server.duplicateUserWarnings(id)...)
 	status.Warnings = append(status.Warnings, s.server.jobTableWarnings()...)
+	status.Warnings = append(status.Warnings, s.server.faultyJobWarnings(ctx)...)
 	status.Warnings = append(status.Warnings, externalWarnings(view)...)
 	status.Warnings = append(status.Warnings, view.Backups().Warnings(time.Now())...)
 	status.Warnings = append(status.Warnings, s.server.settingsWarnings()...)

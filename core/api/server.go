@@ -24,6 +24,7 @@ import (
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/internal/bounded"
+	"github.com/rowelhq/rowel/core/internal/faultyjobs"
 	"github.com/rowelhq/rowel/core/internal/fdlimit"
 	"github.com/rowelhq/rowel/core/internal/loglimit"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
@@ -209,6 +210,7 @@ type Server struct {
 	quota       ratelimit.Quota
 	userLimits  ratelimit.Limits // of each user and agent; tests lower them
 	owners      ownerIndex
+	faultyJobs  faultyjobs.Index
 	spellings   atomic.Pointer[spelling.Names] // see userNames
 
 	duplicateUsers sync.Map // for a user block that has no effect, the name of the block that has; see WatchUserNames
