@@ -13,7 +13,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/faultyjobs"
 	"github.com/rowelhq/rowel/core/scheduler"
 	"github.com/rowelhq/rowel/sdk/abi"
 	"github.com/rowelhq/rowel/sdk/backfill"
@@ -96,7 +95,7 @@ func (c *cluster) submitOdd(edits ...func(*core.JobSpec)) core.JobID {
 // wantFaulty checks that a job's reason names the policy, as every controller's status reads it.
 func (c *cluster) wantFaulty(id core.JobID) {
 	c.t.Helper()
-	if fault, _ := faultyjobs.Of(c.job(id)); !fault.IsPolicy || fault.Plugin != "site@1+da00fbb8" {
+	if !strings.HasPrefix(c.job(id).Message, "site@1+da00fbb8: the policy fails for this job: ") {
 		c.t.Errorf("job %d is %v for %q", id, c.job(id).State, c.job(id).Message)
 	}
 }
