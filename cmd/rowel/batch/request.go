@@ -100,6 +100,7 @@ var rivals = [][2]string{
 func (r *Request) Apply(settings []Setting) error {
 	settings = withoutOverriddenHint(settings)
 	r.applied = append(slices.Clip(r.applied), settings...)
+	r.written = slices.Clip(r.written) // a copy of the request may share it
 	given := map[string]bool{}
 	for _, s := range settings {
 		if s.Value == "" && s.Option.Value != "" && r.applyEmpty(s.Option.Name) {

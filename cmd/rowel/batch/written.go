@@ -16,7 +16,7 @@ func (r *Request) noteWritten(s Setting) {
 	if name == "wrap" || name == "export" || len(value) > core.MaxCommentBytes || !utf8.ValidString(value) {
 		value = ""
 	}
-	r.written = append(slices.Clip(r.written), name+"="+value)
+	r.written = append(r.written, name+"="+value)
 }
 
 // options returns core.Submission.Options, which is never nil.
