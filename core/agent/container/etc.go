@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	specs "github.com/opencontainers/runtime-spec/specs-go"
+
+	"github.com/rowelhq/rowel/core/internal/usergroups"
 )
 
 // resolverMounts returns the node's files for name resolution, and those that identify it.
@@ -108,7 +110,7 @@ func currentIdentity() identity {
 	}
 	i.Shell = os.Getenv("SHELL")
 	i.Group = i.Name
-	if g, err := user.LookupGroupId(strconv.Itoa(i.GID)); err == nil {
+	if g, err := usergroups.ByID(strconv.Itoa(i.GID)); err == nil {
 		i.Group = g.Name
 	}
 	return i

@@ -1,4 +1,4 @@
-// Package usergroups lists a user's groups, also beyond the 2,048 at which os/user gives up.
+// Package usergroups looks up groups beyond the limits of os/user: 2,048 groups for a user, and 1 MiB for a group.
 package usergroups
 
 import (
