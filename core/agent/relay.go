@@ -38,7 +38,7 @@ type localJobs struct {
 	running func(spool.Attempt) <-chan struct{}
 	// ended reports whether the leader has yet to acknowledge the end of the attempt or of its host.
 	ended     func(spool.Attempt) bool
-	admitHost func(*core.Job) (run func() *core.JobReport)
+	admitHost func(*hostedJob) (run func() *core.JobReport)
 	// startHost starts a host beside the script of a running attempt, unless it has one.
 	startHost func(spool.Attempt)
 	// postStep gives a message to the step manager of a running attempt, and returns false if it has none.
@@ -164,13 +164,14 @@ func (r *relay) take(order *wire.StepTransit) {
 		}
 		r.mu.Unlock()
 	}
-	var job *core.Job
+	var job *hostedJob
 	if order.GetJob() != nil {
-		var err error
-		if job, err = wire.ToJob(order.GetJob()); err != nil {
+		info, err := wire.ToJob(order.GetJob())
+		if err != nil {
 			r.logger.Error("step host not started", "job", m.GetJob(), "error", err)
 			return
 		}
+		job = &hostedJob{Job: info, account: order.GetAccount()}
 	}
 	p := frame.Of(m)
 	p.UID = order.GetUid()
@@ -179,7 +180,7 @@ func (r *relay) take(order *wire.StepTransit) {
 
 // deliver gives a packet to its process on this node. A packet that starts tasks also starts their host. starts is the
 // job if the leader has permitted that; otherwise the job's phase decides.
-func (r *relay) deliver(p *frame.Packet, starts *core.Job, wait bool) {
+func (r *relay) deliver(p *frame.Packet, starts *hostedJob, wait bool) {
 	m := p.Header
 	if r.takeTrace(p) {
 		return
@@ -193,7 +194,7 @@ func (r *relay) deliver(p *frame.Packet, starts *core.Job, wait bool) {
 	if j := r.jobs[attemptOf(m)]; j == nil || starts != nil || m.GetToCaller() || !p.Starts() {
 		next = r.localHop(p, starts)
 	} else if j.phase == wire.StepJobPhase_STEP_JOB_PHASE_RUNNING {
-		next = r.localHop(p, j.job)
+		next = r.localHop(p, j.hosted())
 	} else {
 		next.refusal = j.refusal(p) // none while it is suspended: the caller repeats the message
 	}
@@ -209,7 +210,7 @@ func (r *relay) deliver(p *frame.Packet, starts *core.Job, wait bool) {
 }
 
 // localHop finds the process for a packet. If starts is not nil, it starts a host if there is none. It requires mu.
-func (r *relay) localHop(p *frame.Packet, starts *core.Job) hop {
+func (r *relay) localHop(p *frame.Packet, starts *hostedJob) hop {
 	m := p.Header
 	name := endName{attempt: attemptOf(m)}
 	if m.GetToCaller() {
@@ -235,7 +236,7 @@ func (r *relay) localHop(p *frame.Packet, starts *core.Job) hop {
 
 // expectHost starts a host and returns the queue in which packets wait for it, or nil if it cannot start now. It
 // requires mu.
-func (r *relay) expectHost(name endName, job *core.Job) *frame.Queue {
+func (r *relay) expectHost(name endName, job *hostedJob) *frame.Queue {
 	var run func() *core.JobReport
 	if done := r.local.running(name.attempt); done != nil {
 		run = func() *core.JobReport {

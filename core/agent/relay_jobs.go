@@ -35,6 +35,8 @@ type linkedJob struct {
 
 func (j *linkedJob) finished() bool { return j.phase == wire.StepJobPhase_STEP_JOB_PHASE_FINISHED }
 
+func (j *linkedJob) hosted() *hostedJob { return &hostedJob{Job: j.job, account: j.news.GetAccount()} }
+
 func (j *linkedJob) peer(node string) *wire.StepPeer { return j.peers[node] }
 
 // destination returns the node that a message is for, or "" for a caller outside the job's nodes.
@@ -199,6 +201,6 @@ func (r *relay) storedJob(attempt spool.Attempt) *wire.StepJob {
 	return &wire.StepJob{
 		Job: j.news.GetJob(), Attempt: j.news.GetAttempt(), Phase: j.phase, Record: j.news.GetRecord(),
 		Peers: j.news.GetPeers(), Digest: j.news.GetDigest(), CallerKeys: j.usedKeys(time.Now()),
-		Runs: j.news.GetRuns(), Nodes: j.news.GetNodes(),
+		Runs: j.news.GetRuns(), Nodes: j.news.GetNodes(), Account: j.news.GetAccount(),
 	}
 }

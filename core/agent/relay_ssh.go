@@ -28,7 +28,7 @@ const (
 func (r *relay) answerSSH(request adopt.Request) (reply adopt.Reply) {
 	switch request.Op {
 	case adopt.OpList:
-		return adopt.Reply{Node: r.node, Jobs: r.jobsOf(request.UID), Partial: r.links == nil}
+		return adopt.Reply{Node: r.node, Jobs: r.jobsOf(request), Partial: r.links == nil}
 	case adopt.OpTrace:
 		reply.Owns = r.trace(request)
 	case adopt.OpAdopt:
@@ -41,11 +41,11 @@ func (r *relay) answerSSH(request adopt.Request) (reply adopt.Reply) {
 	return reply
 }
 
-func (r *relay) jobsOf(uid uint32) (jobs []adopt.Job) {
+func (r *relay) jobsOf(request adopt.Request) (jobs []adopt.Job) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, j := range r.jobs {
-		if j.job.Spec.UID == uid {
+		if request.IsOwner(j.job.Spec, j.news.GetAccount().GetAliases()) {
 			jobs = append(jobs, adopt.JobOf(j.job, j.phase != wire.StepJobPhase_STEP_JOB_PHASE_RUNNING))
 		}
 	}

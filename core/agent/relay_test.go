@@ -22,7 +22,7 @@ import (
 func hostingRelay(t *testing.T, started chan<- core.JobID, ended func(spool.Attempt) bool) *relay {
 	return newRelay("other", localJobs{
 		running: func(spool.Attempt) <-chan struct{} { return nil }, ended: ended,
-		admitHost: func(job *core.Job) func() *core.JobReport {
+		admitHost: func(job *hostedJob) func() *core.JobReport {
 			return func() *core.JobReport {
 				started <- job.ID
 				<-t.Context().Done()

@@ -56,7 +56,7 @@ func (c *session) handleMessage(ctx context.Context, message *wire.ControllerMes
 	case *wire.ControllerMessage_Launch:
 		a.launch(kind.Launch)
 	case *wire.ControllerMessage_StartHost:
-		a.startHostAtAllocation(kind.StartHost)
+		a.startHostAtAllocation(kind.StartHost, message.GetHostAccount())
 	case *wire.ControllerMessage_Slurm:
 		a.slurm.Store(kind.Slurm)
 	case *wire.ControllerMessage_Terminate:

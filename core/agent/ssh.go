@@ -18,6 +18,7 @@ const sshEnvFile = "/run/rowel-ssh/environment"
 type SSHLogin struct {
 	SpoolDir      string
 	UID           uint32
+	User          string
 	Connection    string // as in SSH_CONNECTION; may be empty
 	RequireSource bool   // refuse a user with several jobs, unless one of them opened the connection
 
@@ -46,7 +47,7 @@ func (l SSHLogin) Adopt(ctx context.Context) error {
 
 func (l SSHLogin) login() *adopt.Login {
 	return &adopt.Login{
-		Spool: spool.At(l.SpoolDir), UID: l.UID, Connection: l.Connection, RequireSource: l.RequireSource,
+		Spool: spool.At(l.SpoolDir), UID: l.UID, User: l.User, Connection: l.Connection, RequireSource: l.RequireSource,
 		ClusterJobs: func(ctx context.Context) ([]*core.Job, error) {
 			return l.RunningJobs(ctx, "unix:"+localsock.InSpool(l.SpoolDir))
 		},

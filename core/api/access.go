@@ -54,6 +54,11 @@ func (s accessService) createToken(ctx context.Context, id identity, q *wire.Cre
 	if s.server.config.Credentials != nil {
 		made = rpc.NewToken(pki.Fingerprint(s.server.config.Credentials.Root()))
 	}
+	if token.Role == core.TokenUser {
+		if uid := s.server.accountNamed(token.Name).uid; uid != noID && !s.server.privileged(uid) {
+			made = made.ForUID(uid) // the name may be given to another user while it lasts
+		}
+	}
 	token.ID, token.Hash, token.ExpiresAt = made.ID, made.Hash(), s.server.config.TokenClock.Now().Add(life).UTC().Truncate(time.Second)
 	answer := &wire.CreateTokenResponse{Token: s.tokenMessage(&token), Secret: made.String()}
 	writeOf(ctx).setReply(answer)

@@ -7,11 +7,12 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/internal/owner"
 )
 
 const (
 	ownersLife = 5 * time.Second // for which the result of jobOwners is reused
-	nobodyID   = 65534
+	nobodyID   = owner.Nobody
 )
 
 // names is what the server needs of a nameservice.Resolver.
@@ -21,6 +22,7 @@ type names interface {
 	Group(name string) (nameservice.Group, error)
 	GroupByID(gid uint32) (nameservice.Group, error)
 	GroupIDs(uid uint32) ([]uint32, error)
+	KnownGroupIDs(uid uint32) []uint32
 	VanishedGroup(uid uint32) error
 }
 
@@ -102,4 +104,12 @@ func (s *Server) privileged(uid uint32) bool { return uid == 0 || uid == s.self 
 
 func (s *Server) accountUnavailable(name string) error {
 	return core.Refuse(core.Unavailable, "account_unavailable", name, s.config.Name)
+}
+
+// groupUnavailable returns the refusal for a group whose lookup fails. That can stop many users, so it is also logged.
+func (s *Server) groupUnavailable(group string, cause error) error {
+	if s.refusals.First("group " + group) {
+		s.log.Warn("group lookup failed, submissions that depend on it wait", "group", group, "error", cause)
+	}
+	return core.Refuse(core.Unavailable, "group_unavailable", group, s.config.Name, cause.Error())
 }

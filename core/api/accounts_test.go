@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"net/http"
 	"os/user"
+	"slices"
 	"sync"
 	"testing"
 
@@ -17,13 +18,14 @@ import (
 
 // fakeNames is the machine's name service, with the answers that a test has set in place of its own.
 type fakeNames struct {
-	system     *nameservice.Resolver
-	byName     answers[string, nameservice.User]
-	byUID      answers[uint32, nameservice.User]
-	gids       answers[string, nameservice.Group]
-	groupNames answers[uint32, nameservice.Group]
-	groups     answers[uint32, []uint32]
-	vanished   error // for every user
+	system      *nameservice.Resolver
+	byName      answers[string, nameservice.User]
+	byUID       answers[uint32, nameservice.User]
+	gids        answers[string, nameservice.Group]
+	groupNames  answers[uint32, nameservice.Group]
+	groups      answers[uint32, []uint32]
+	vanished    error    // for every user
+	vanishedIDs []uint32 // likewise
 }
 
 func newFakeNames() *fakeNames { return &fakeNames{system: nameservice.New(nameservice.Wait)} }
@@ -61,6 +63,11 @@ func (n *fakeNames) GroupByID(gid uint32) (nameservice.Group, error) {
 }
 
 func (n *fakeNames) VanishedGroup(uint32) error { return n.vanished }
+
+func (n *fakeNames) KnownGroupIDs(uid uint32) []uint32 {
+	listed, _ := n.GroupIDs(uid)
+	return slices.Concat(listed, n.vanishedIDs)
+}
 
 func (n *fakeNames) GroupIDs(uid uint32) ([]uint32, error) {
 	return n.groups.get(uid, n.system.GroupIDs)

@@ -30,7 +30,12 @@ func (s *Server) PrepareAdmission(ctx context.Context, jobs []*core.JobSpec) {
 			owned = append(owned, job)
 		}
 	}
-	s.lookUpOwners(ctx, s.config.View(), owned, s.checkGroupsOfAction)
+	s.lookUpOwners(ctx, s.config.View(), owned, func(view *state.View, job *core.JobSpec) error {
+		if _, err := s.groupsAtSubmission(view, job); err != nil {
+			return err
+		}
+		return s.checkGroupsOfAction(view, job)
+	})
 }
 
 // BeginAdmission starts an ActionAdmission, which lasts at most as long as ctx.
@@ -94,7 +99,12 @@ func (d commandBuilder) admitSubmitAction(ctx context.Context, job *core.Submiss
 	if err := s.checkGroupsOfAction(d.view, &job.Spec); err != nil {
 		return err
 	}
-	d.normalizeJob(job)
+	if err := d.normalizeJob(job); err != nil {
+		if _, lookupErr := s.config.Names.GroupIDs(job.Spec.UID); lookupErr != nil && !mayRecover(lookupErr) {
+			return core.Refuse(core.Denied, "user_unknown", job.Spec.User, s.config.Name) // deleted, so no action waits
+		}
+		return err
+	}
 	if err := d.validate(core.SubmitJobs{Jobs: []core.Submission{*job}}); err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ func (s *Server) diagnose(ctx context.Context, jobs []*core.Job) (*wire.ExplainR
 			return nil, err
 		}
 		defer release()
-		diagnosis, job = diagnose.Attempt(readingAs(ctx, job), nodes, job, access.Role >= core.RoleUser && access.owns(job))
+		diagnosis, job = diagnose.Attempt(s.readingAs(ctx, job), nodes, job, access.Role >= core.RoleUser && access.owns(job))
 	}
 	diagnosis.Previous = s.previousAttempt(ctx, job)
 	answer := wire.FromExplanation(&core.Explanation{Job: job, Diagnosis: diagnosis})

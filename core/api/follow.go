@@ -168,7 +168,7 @@ func (s jobService) readOutputs(ctx context.Context, job *core.Job, q *wire.Logs
 			offset = q.GetStderrOffset()
 		}
 		readers.Go(func() error {
-			err := s.server.config.Agents.ReadOutput(readingAs(ctx, job), job, which, offset, q.GetFollow(), func(chunk *wire.OutputChunk) error {
+			err := s.server.config.Agents.ReadOutput(s.server.readingAs(ctx, job), job, which, offset, q.GetFollow(), func(chunk *wire.OutputChunk) error {
 				sending.Lock()
 				defer sending.Unlock()
 				if err := send(&wire.LogsResponse{Stream: which, Data: chunk.GetData(), Offset: chunk.GetOffset(), Attempt: job.Attempt}); err != nil {

@@ -190,7 +190,11 @@ func (s *Server) apiTokenIdentity(text string) (identity, error) {
 	if token.Role != core.TokenUser {
 		return anonymous, core.Refuse(core.Denied, "join_token_for_api", token.Role, token.Name)
 	}
-	return s.storedTokenIdentity(token, shown.Pin == rpc.NoPin), nil
+	id := s.storedTokenIdentity(token, shown.Pin == rpc.NoPin)
+	if uid, hasUID := shown.UID(); hasUID && id.UID != noID && id.UID != uid {
+		return anonymous, core.Refuse(core.Denied, "token_of_former_account", token.Name, uid, id.UID)
+	}
+	return id, nil
 }
 
 // storedTokenIdentity returns the user of a verified API token. One without a pin was issued by a controller without

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/owner"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -20,13 +21,17 @@ func (s *Server) jobAccessOf(ctx context.Context) access {
 
 // owns reports whether the caller may act on a job, and see its script and its output.
 func (v access) owns(job *core.Job) bool {
-	isOwner := v.UID != noID && v.UID == job.Spec.UID
-	return isOwner || v.Role >= core.RoleOperator || v.rules.Coordinates(v.User, job.Spec.Account) || v.onOwnNode(job)
+	return v.Role >= core.RoleOperator || v.isOwner(job.Spec) || v.rules.Coordinates(v.User, job.Spec.Account) || v.onOwnNode(job)
 }
 
-// hasSubmitted also compares the name: the history outlasts accounts, and a UID may have been given to another user since.
+// isOwner reports whether the caller has the job's account.
+func (v access) isOwner(job *core.JobSpec) bool {
+	return v.UID != noID && owner.Is(job, v.UID, v.User, v.rules.Spec().UserAliases)
+}
+
+// hasSubmitted is isOwner for the history's secrets, for which a shared UID is not enough.
 func (v access) hasSubmitted(job *core.Job) bool {
-	return v.UID != noID && job.Spec.BelongsTo(v.UID, v.User)
+	return v.UID != noID && owner.IsByName(job.Spec, v.UID, v.User, v.rules.Spec().UserAliases)
 }
 
 // readsScript reports whether the caller may read a job's script, and with it the command lines of the job and its steps.

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -22,13 +23,21 @@ func (s *Server) inOwnGroup(job *core.JobSpec) (bool, error) {
 	if err == nil {
 		return slices.Contains(groups, job.GID), nil
 	}
-	byName, _ := s.config.Names.User(job.User) // these are the last known accounts
-	byUID, _ := s.config.Names.UserByID(job.UID)
-	hadAccount := byUID.Name != "" || (byName.Name != "" && byName.UID == job.UID)
-	if nameservice.IsNotFound(err) && !hadAccount {
+	if s.hasNoAccount(job, err) {
 		return false, nil
 	}
 	return false, s.accountUnavailable(job.User)
+}
+
+// hasNoAccount reports whether the lookup of a job's user has failed because the user has had no account here.
+func (s *Server) hasNoAccount(job *core.JobSpec, lookupErr error) bool {
+	if !nameservice.IsNotFound(lookupErr) {
+		return false
+	}
+	byName, _ := s.config.Names.User(job.User) // these are the last known accounts
+	byUID, _ := s.config.Names.UserByID(job.UID)
+	hadAccount := byUID.Name != "" || (byName.Name != "" && byName.UID == job.UID)
+	return !hadAccount
 }
 
 // checkGroups returns Unavailable if a job's admission may depend on groups that cannot be looked up now.
@@ -43,14 +52,14 @@ func (s *Server) checkGroups(view *state.View, job *core.JobSpec) error {
 		group, err := s.config.Names.Group(name)
 		hasVanished := group.Name != "" && mayRecover(err)
 		if hasVanished || (err != nil && !nameservice.IsNotFound(err)) {
-			return s.accountUnavailable(job.User)
+			return s.groupUnavailable(name, err)
 		}
 	}
 	if _, err := s.inOwnGroup(job); err != nil {
 		return err
 	}
-	if s.rulesReadGroups() && mayRecover(s.config.Names.VanishedGroup(job.UID)) {
-		return s.accountUnavailable(job.User)
+	if err := s.config.Names.VanishedGroup(job.UID); s.rulesReadGroups() && mayRecover(err) {
+		return s.vanishedGroupUnavailable(job, err)
 	}
 	return s.checkGroupNames(job)
 }
@@ -63,7 +72,7 @@ func (s *Server) checkGroupNames(job *core.JobSpec) error {
 	others, _ := s.config.Names.GroupIDs(job.UID) // the caller has handled a failure
 	for _, gid := range append([]uint32{job.GID}, others...) {
 		if group, err := s.config.Names.GroupByID(gid); group.Name == "" && !nameservice.IsNotFound(err) {
-			return s.accountUnavailable(job.User)
+			return s.groupUnavailable(decimal(gid), err)
 		}
 	}
 	return nil
@@ -95,16 +104,28 @@ func (s *Server) checkGroupsOfAction(view *state.View, job *core.JobSpec) error 
 	}
 	for _, name := range named {
 		if group, err := s.config.Names.Group(name); group.Name == "" && !nameservice.IsNotFound(err) {
-			return s.accountUnavailable(job.User)
+			return s.groupUnavailable(name, err)
 		}
 	}
 	if groups, err := s.config.Names.GroupIDs(job.UID); groups == nil && mayRecover(err) {
 		return s.accountUnavailable(job.User)
 	}
-	if s.rulesReadGroups() && mayRecover(s.vanishedGroup(view, job)) {
-		return s.accountUnavailable(job.User)
+	if err := s.vanishedGroup(view, job); s.rulesReadGroups() && mayRecover(err) {
+		return s.vanishedGroupUnavailable(job, err)
 	}
 	return s.checkGroupNames(job)
+}
+
+// vanishedGroupUnavailable returns the refusal for the error of a vanished group, which it names if it can.
+func (s *Server) vanishedGroupUnavailable(job *core.JobSpec, cause error) error {
+	listed, _ := s.config.Names.GroupIDs(job.UID) // it has no error for such a group
+	for _, gid := range s.config.Names.KnownGroupIDs(job.UID) {
+		if !slices.Contains(listed, gid) {
+			last, _ := s.config.Names.GroupByID(gid)
+			return s.groupUnavailable(cmp.Or(last.Name, decimal(gid)), cause)
+		}
+	}
+	return s.accountUnavailable(job.User)
 }
 
 // vanishedGroup returns the error for a group that a job or its user was found to have, and that cannot be looked up now.

@@ -156,9 +156,9 @@ func TestJobIsInItsOwnGroupAndInThoseOfItsUser(t *testing.T) {
 		same(t, fmt.Sprint(c), f.server.groupsOf(f.view(), &core.JobSpec{UID: c.uid, GID: c.gid}), c.want)
 	}
 	f.server.fakeNames().gids.set("lab", nameservice.Group{}, nameservice.ErrNoAnswer)
-	coded(t, "a group that cannot be looked up", f.server.checkGroups(f.view(), new(jobWith().Spec)), "account_unavailable")
+	coded(t, "a group that cannot be looked up", f.server.checkGroups(f.view(), new(jobWith().Spec)), "group_unavailable")
 	f.server.fakeNames().gids.set("lab", labGroup(500), errNoSuchUser)
-	coded(t, "a group that has just vanished", f.server.checkGroups(f.view(), new(jobWith().Spec)), "account_unavailable")
+	coded(t, "a group that has just vanished", f.server.checkGroups(f.view(), new(jobWith().Spec)), "group_unavailable")
 	f.server.fakeNames().gids.set("lab", nameservice.Group{}, errNoSuchUser)
 	coded(t, "a group that was never seen", f.server.checkGroups(f.view(), new(jobWith().Spec)), "")
 }

@@ -28,7 +28,9 @@ func (d commandBuilder) normalize(q *wire.SubmitRequest) (command core.SubmitJob
 		if err := d.server.checkGroups(d.view, &job.Spec); err != nil {
 			return command, err
 		}
-		d.normalizeJob(&job)
+		if err := d.normalizeJob(&job); err != nil {
+			return command, err
+		}
 		command.Jobs = append(command.Jobs, job)
 	}
 	if err := core.ValidateComponents(command.Jobs); err != nil {
@@ -38,9 +40,14 @@ func (d commandBuilder) normalize(q *wire.SubmitRequest) (command core.SubmitJob
 	return command, nil
 }
 
-func (d commandBuilder) normalizeJob(job *core.Submission) {
+// normalizeJob is for every new job once it has its owner. It replaces any groups that the client has sent.
+func (d commandBuilder) normalizeJob(job *core.Submission) (err error) {
+	if job.Payload.Groups, err = d.server.groupsAtSubmission(d.view, &job.Spec); err != nil {
+		return err
+	}
 	d.recordGroups(&job.Spec)
 	admit.Normalize(d.view, job)
+	return nil
 }
 
 // resolveNames gives an update the specification's spelling of its account and QOS, and the alternates of closed partitions.

@@ -25,7 +25,11 @@ func (s jobTableService) get(ctx context.Context, q *wire.GetJobTableRequest) (*
 		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "job tables")
 	}
 	table := s.server.tableOf(ctx, view, user, q.GetAutomation())
-	if table == nil {
+	isInherited := table != nil && id.Role < core.RoleOperator && !(access{id, view.Rules()}).ownsTable(table)
+	if isInherited && id.UID == noID {
+		return nil, s.server.noAccount(id)
+	}
+	if table == nil || isInherited {
 		return &wire.GetJobTableResponse{}, nil
 	}
 	answer := &wire.GetJobTableResponse{Table: wire.FromJobTable(table)}
@@ -33,6 +37,11 @@ func (s jobTableService) get(ctx context.Context, q *wire.GetJobTableRequest) (*
 		entry.Submission = nil
 	}
 	return answer, nil
+}
+
+// ownsTable reports whether a table's jobs are the caller's. It is stored under a name, which may have been reused.
+func (v access) ownsTable(table *core.JobTable) bool {
+	return len(table.Entries) == 0 || v.isOwner(&table.Entries[0].Submission.Spec)
 }
 
 // tableOwner returns the user whom a request names, by default its caller.
@@ -43,9 +52,10 @@ func (s *Server) tableOwner(id identity, named string) string {
 	return s.userNames().OfCaller(named)
 }
 
-// tableOf returns a user's table, or nil. An earlier release may have stored it under another spelling.
+// tableOf returns a user's table, or nil. An earlier release may have stored it under another spelling, and a
+// renamed user has it under the former name.
 func (s *Server) tableOf(ctx context.Context, view *state.View, user, automation string) *core.JobTable {
-	for _, name := range s.userNames().All(ctx, []string{user}) {
+	for _, name := range s.withFormerNames(s.userNames().All(ctx, []string{user})) {
 		if table := view.JobTable(name, automation); table != nil {
 			return table
 		}

@@ -12,13 +12,13 @@ import (
 // A job opens files and runs programs with its owner's rights, so only the owner and an admin decide which. Coordinators
 // and operators decide when and where it runs. TestEveryUpdatableFieldIsClassified lists the fields of each kind.
 
-func (id identity) hasOwnersRights(job *core.Job) bool {
-	return id.Role >= core.RoleAdmin || id.UID == job.Spec.UID
+func (v access) hasOwnersRights(job *core.Job) bool {
+	return v.Role >= core.RoleAdmin || v.isOwner(job.Spec)
 }
 
 // readingAs returns the context in which a job's output is read for the caller.
-func readingAs(ctx context.Context, job *core.Job) context.Context {
-	if callerOf(ctx).hasOwnersRights(job) {
+func (s *Server) readingAs(ctx context.Context, job *core.Job) context.Context {
+	if s.jobAccessOf(ctx).hasOwnersRights(job) {
 		return ctx
 	}
 	return diagnose.ForOtherReader(ctx)
@@ -28,7 +28,7 @@ func readingAs(ctx context.Context, job *core.Job) context.Context {
 func limitToCaller(id identity, view *state.View, update core.UpdateJobs, preview *state.UpdatePreview) (core.UpdateJobs, error) {
 	for i := range preview.Jobs {
 		job := &preview.Jobs[i]
-		decides := id.hasOwnersRights(job)
+		decides := access{id, view.Rules()}.hasOwnersRights(job)
 		if !decides && (update.Changes.Output != nil || update.Changes.Error != nil) {
 			return update, core.Refuse(core.Denied, "job_files_denied", preview.Ref)
 		}

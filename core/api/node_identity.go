@@ -11,6 +11,7 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/internal/owner"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
@@ -97,6 +98,7 @@ func (s *Server) unverifiedUser(claim rpc.NodeCaller) (identity, error) {
 // has reported its end.
 func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
 	view := s.config.View()
+	aliases := view.Rules().Spec().UserAliases
 	renamed := false
 	for job := range view.JobsOn(claim.Node) {
 		spec := job.Spec
@@ -104,7 +106,8 @@ func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
 			continue
 		}
 		// A job is named after its UID if that has no account on the controller.
-		if claim.User == "" || spec.User == decimal(spec.UID) || s.isSpellingOf(claim.User, spec.User) {
+		isUnnamed := claim.User == "" || spec.User == decimal(spec.UID)
+		if isUnnamed || owner.IsByName(spec, claim.UID, claim.User, aliases) || s.isSpellingOf(claim.User, spec.User) {
 			return identity{User: spec.User, UID: spec.UID, GID: spec.GID, Role: view.Rules().RoleOf(spec.User), RoleFromSpec: true}, nil
 		}
 		renamed = true

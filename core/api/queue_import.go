@@ -136,7 +136,9 @@ func (d commandBuilder) draftAdopted(job *core.Submission) error {
 			return cmp.Or(err, core.Refuse(core.Denied, "adopted_owner_differs", spec.User, spec.UID, spec.GID))
 		}
 	}
-	d.normalizeJob(job)
+	if err := d.normalizeJob(job); err != nil {
+		return err
+	}
 	rules.Assign(spec)
 	rules.ApplyDefaults(job)
 	return cmp.Or(checkRecipients(spec), admit.CheckShards(d.view, spec), d.checkHints(spec), checkScriptSize(job, d.server.config.MaxScriptBytes))

@@ -272,6 +272,8 @@ func (a *fakeAgents) Signal(job *core.Job, signal int32, _ wire.SignalScope) err
 
 func (a *fakeAgents) PostStep(context.Context, *wire.StepMessage, uint32) error { return nil }
 
+func (a *fakeAgents) RefuseStep(*wire.StepMessage, uint32, *core.Job) {}
+
 func (a *fakeAgents) FollowSteps(context.Context, string, uint32, func(*wire.StepMessage) error) error {
 	return nil
 }

@@ -65,6 +65,7 @@ type Agents interface {
 	// Signal sends a signal to a running job, or returns why that is not possible now.
 	Signal(job *core.Job, signal int32, scope wire.SignalScope) error
 	PostStep(ctx context.Context, m *wire.StepMessage, uid uint32) error
+	RefuseStep(m *wire.StepMessage, uid uint32, job *core.Job)
 	FollowSteps(ctx context.Context, caller string, uid uint32, each func(*wire.StepMessage) error) error
 }
 

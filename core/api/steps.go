@@ -12,6 +12,10 @@ import (
 // postSteps passes messages on to the hosts of a job's tasks.
 func (s jobService) postSteps(ctx context.Context, id identity, q *wire.PostStepsRequest) (*wire.PostStepsResponse, error) {
 	for _, m := range q.GetMessages() {
+		if job := s.server.jobOfFormerUser(id, m.GetJob()); job != nil {
+			s.server.config.Agents.RefuseStep(m, id.UID, job)
+			continue
+		}
 		if err := s.server.config.Agents.PostStep(ctx, m, id.UID); err != nil {
 			return nil, err
 		}
@@ -34,5 +38,18 @@ func (s stepLinkService) open(ctx context.Context, id identity, q *wire.OpenStep
 	if s.server.config.OpenStepLinks == nil {
 		return &wire.OpenStepLinksResponse{}, nil
 	}
+	if job := s.server.jobOfFormerUser(id, q.GetJob()); job != nil {
+		return nil, core.Refuse(core.Denied, "steps_denied", job.DisplayID())
+	}
 	return s.server.config.OpenStepLinks(ctx, q, id.UID)
+}
+
+// jobOfFormerUser returns a job that has the caller's UID but another owner, or nil. Dispatch compares only UIDs.
+func (s *Server) jobOfFormerUser(id identity, jobID uint64) *core.Job {
+	view := s.config.View()
+	job := view.Job(core.JobID(jobID))
+	if job == nil || job.Spec.UID != id.UID || (access{id, view.Rules()}).hasOwnersRights(job) {
+		return nil
+	}
+	return job
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/spelling"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/internal/owner"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -39,7 +41,23 @@ func (s *Server) usersOfFilter(ctx context.Context, names []string) []string {
 	if _, isNamed := callersUID(ctx, names); isNamed {
 		names = append(slices.Clip(names), callerOf(ctx).User)
 	}
-	return s.userNames().All(ctx, names)
+	return s.withFormerNames(s.userNames().All(ctx, names))
+}
+
+// withFormerNames adds the names that some users had before a rename: their aliases that have no account any more.
+func (s *Server) withFormerNames(names []string) []string {
+	all, aliases := slices.Clip(names), owner.Aliases(s.config.View().Rules().Spec().UserAliases)
+	for _, name := range names {
+		for _, other := range aliases.Others(name) {
+			if slices.Contains(all, other) {
+				continue
+			}
+			if _, err := s.config.Names.User(other); nameservice.IsNotFound(err) {
+				all = append(all, other)
+			}
+		}
+	}
+	return all
 }
 
 // resolveUsers returns the cluster's name for each of some names that is another spelling.

@@ -70,7 +70,10 @@ func (s *Server) respellUsers(ctx context.Context, pass int) error {
 		maps.Copy(changed, names.Changed(ctx, []string{name}))
 		inUse[name] = true
 	}
-	maps.DeleteFunc(names.Aliases, func(_, user string) bool { return !inUse[user] })
+	maps.DeleteFunc(names.Aliases, func(alias, user string) bool {
+		isRename := core.UserNameStem(alias) != core.UserNameStem(user) // the history has jobs under the former name
+		return !inUse[user] && !isRename
+	})
 	maps.DeleteFunc(changed, func(alias, _ string) bool { return !core.IsUserName(alias) }) // a token's name may be anything
 	if len(changed) == 0 && maps.Equal(names.Aliases, current.UserAliases) {
 		return nil

@@ -37,6 +37,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	tasks.Add("commands", c.automations.executor.Run)
 	tasks.Add("reservations", c.replaceReservedNodes)
 	tasks.Add("groups", c.api.WatchGroups)
+	tasks.Add("owners", c.api.WatchOwners)
 	tasks.Add("user names", c.api.WatchUserNames)
 	tasks.Add("import lease", c.api.ExpireImportLease)
 	tasks.Add("backlog", c.continueBacklog)

@@ -73,6 +73,7 @@ func newLeaderTerm(d *Dispatch, done <-chan struct{}) *leaderTerm {
 		duplicates: make(map[string]string),
 	}
 	t.avoided.Ask = t.askAboutUser
+	t.reports.job = func(id core.JobID) *core.Job { return d.view().Job(id) }
 	t.reports.steps.history = d.config.History
 	if d.config.Terms != nil {
 		t.outage = d.config.Terms.PreviousTermEnd()

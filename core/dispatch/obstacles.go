@@ -3,6 +3,7 @@ package dispatch
 import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/avoid"
+	"github.com/rowelhq/rowel/core/internal/owner"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -65,6 +66,9 @@ func (s *session) knownUsers(messages []*wire.JobUser) (known []avoid.User) {
 // interpretLaunch learns from a report whether the node has found the job's user. It does so before the report is
 // proposed, so that the requeued job already avoids the node.
 func (s *session) interpretLaunch(job *core.Job, report core.JobReport) core.JobReport {
+	if report.Reason == owner.ReasonChanged {
+		return s.interpretChangedOwner(job, report)
+	}
 	if !report.UnknownUser {
 		if report.Usage != (core.Usage{}) {
 			s.term.users.noteRun(job.Spec)

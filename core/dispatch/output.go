@@ -44,8 +44,13 @@ func (d *Dispatch) read(ctx context.Context, job *core.Job, ask *wire.ReadOutput
 	if node == "" {
 		return core.Refuse(core.NotFound, "job_not_started", job.DisplayID())
 	}
-	ask.Job = recordForNodes(job)
-	s, known := t.session(node), t.view().Node(node)
+	view := t.view()
+	var payload *core.Payload
+	if queued := view.Job(job.ID); queued != nil && queued.SubmittedAt.Equal(job.SubmittedAt) { // a restore reuses IDs
+		payload = view.Payload(job.ID)
+	}
+	ask.Job, ask.Account = recordForNodes(job), t.accountOf(view, job, payload)
+	s, known := t.session(node), view.Node(node)
 	if connected := s != nil && s.welcomed.Load(); connected && (known == nil || !known.Down) {
 		if !job.State.Terminal() {
 			if err := t.awaitRouted(ctx, node); err != nil {
@@ -76,6 +81,7 @@ func (s *session) read(ctx context.Context, ask *wire.ReadOutput, each func(*wir
 			return err
 		}
 		asked := &wire.ReadOutput{Request: reader.request, Job: ask.Job, Stream: ask.Stream, Offset: ask.Offset, Follow: ask.Follow, Tail: ask.Tail}
+		asked.Account = ask.Account
 		asked.ForOther = diagnose.IsForOtherReader(ctx)
 		s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_ReadOutput{ReadOutput: asked}})
 		done, err := s.pass(ctx, reader, ask, each)

@@ -10,12 +10,17 @@ import (
 )
 
 // startHost has one of a job's other nodes run its prolog now, if that node does not wait for a task.
-func (r *router) startHost(s *session, job *core.Job) {
+func (r *router) startHost(s *session, view *state.View, job *core.Job) {
 	if s == nil || !s.hooksAtAllocation || s.node == job.BatchHost() || job.State != core.JobRunning {
 		return
 	}
 	r.term.steps.note(s, job)
-	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_StartHost{StartHost: r.term.steps.jobs.hostRecord(job, s)}})
+	record := r.term.steps.jobs.hostRecord(job, s)
+	order := &wire.ControllerMessage{Kind: &wire.ControllerMessage_StartHost{StartHost: record}}
+	if record.GetSpec() != nil {
+		order.HostAccount = r.term.steps.jobs.accountOf(view, job)
+	}
+	s.push(order)
 }
 
 // slurmSettingsOf returns the slurm block with a node's place in the topology.

@@ -37,7 +37,8 @@ const (
 // is lost with the leadership is reported again.
 type reportBatcher struct {
 	proposer Proposer
-	running  func() int // the number of running jobs
+	running  func() int                 // the number of running jobs
+	job      func(core.JobID) *core.Job // from the newest view
 	logger   hclog.Logger
 	steps    *stepReports
 	ready    chan struct{} // holds a token while reports may be waiting
@@ -152,6 +153,7 @@ func (r *reportBatcher) othersRunning() bool {
 
 // commitBatch proposes a batch until it is applied, and acknowledges it.
 func (r *reportBatcher) commitBatch(ctx context.Context, batch []queuedReport) {
+	r.holdChangedOwners(ctx, batch)
 	command := commandOf(batch)
 	backoff := retry.New(firstRetry, lastRetry, retry.HalfJitter)
 	for {

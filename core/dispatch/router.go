@@ -129,7 +129,7 @@ func (r *router) reconcileSession(join joinRequest) {
 	for job := range view.JobsOn(s.node) {
 		r.syncJob(view, job)
 		if !r.term.launches.has(view, job) {
-			r.startHost(s, job)
+			r.startHost(s, view, job)
 		}
 		for id := range job.Components() { // see awaitsLeadersNode
 			if component := view.Job(id); component != nil && id != job.ID && wasRestored(view, component) {
@@ -240,6 +240,8 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 	}
 	r.track(s, job, launched)
 	s.attempts.setLimit(job, 0)
+	account := r.term.accountOf(view, job, payload)
+	payload.Groups = nil
 	launch := &wire.Launch{
 		Job: launchedJob(job), Payload: wire.FromPayload(payload), Addresses: addresses(view, job),
 		ManagedSteps:   r.term.steps.nodes.managed(view, job),
@@ -247,13 +249,14 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 		CpusPerSocket:  cpusPerSocket(view, job),
 		Slurm:          slurmSettingsOf(view, s.node),
 		Components:     componentsOf(view, job),
+		Account:        account,
 	}
 	keepEarlierOutput(launch, job, payload)
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Launch{Launch: launch}})
 	r.sendTimeLimit(s, view, job)
 	r.term.steps.jobs.launched(job)
 	for _, on := range job.Placements[1:] {
-		r.startHost(r.joined[on.Node], job)
+		r.startHost(r.joined[on.Node], view, job)
 	}
 	r.tellSecondNode(view, job)
 }

@@ -60,6 +60,14 @@ func (d *Dispatch) PostStep(ctx context.Context, m *wire.StepMessage, uid uint32
 	return nil
 }
 
+// RefuseStep replaces PostStep for a caller who has the job's UID, but is not its owner.
+func (d *Dispatch) RefuseStep(m *wire.StepMessage, uid uint32, job *core.Job) {
+	if t := d.current(); t != nil {
+		m.ToCaller, m.CallerNode = false, ""
+		t.steps.refuse(m, uid, "", whyNotOwner(job))
+	}
+}
+
 // FollowSteps calls each with an empty message, then with every one to a caller, until ctx is done or each fails. It
 // returns a NotLeader error when this controller does not lead (any more).
 func (d *Dispatch) FollowSteps(ctx context.Context, name string, uid uint32, each func(*wire.StepMessage) error) error {
@@ -115,8 +123,14 @@ func (s *steps) pass(m *wire.StepMessage, uid uint32, node string) {
 	} else {
 		m.CallerNode = node
 	}
-	why := s.deliver(m, uid, node)
-	if why == "" || m.GetUndelivered() != "" {
+	if why := s.deliver(m, uid, node); why != "" {
+		s.refuse(m, uid, node, why)
+	}
+}
+
+// refuse tells the sender of a message why it has no recipient, unless it is such an answer itself.
+func (s *steps) refuse(m *wire.StepMessage, uid uint32, node, why string) {
+	if m.GetUndelivered() != "" {
 		return
 	}
 	answer := &wire.StepMessage{
@@ -144,7 +158,7 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 	case !runs(job, m.GetAttempt()):
 		return "job " + core.JobID(m.GetJob()).String() + " is no longer running"
 	case job.Spec.UID != uid:
-		return "permission denied: job " + job.DisplayID() + " belongs to another user; only its owner can start tasks in it"
+		return whyNotOwner(job)
 	case from != "" && !holdsNode(job, from):
 		return "node " + from + " is not allocated to job " + job.DisplayID()
 	}
@@ -160,7 +174,11 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 	}
 	forward := func(record *wire.Job) string {
 		m.Job = uint64(job.ID)
-		s.offer(to, transit(m, uid, record))
+		message := transit(m, uid, record)
+		if record != nil {
+			message.GetStep().Account = s.jobs.accountOf(view, job)
+		}
+		s.offer(to, message)
 		return ""
 	}
 	switch {
@@ -202,6 +220,10 @@ func (s *steps) deliver(m *wire.StepMessage, uid uint32, from string) (why strin
 		return s.deliver(m, uid, from)
 	}
 	return forward(recordForNodes(job))
+}
+
+func whyNotOwner(job *core.Job) string {
+	return "permission denied: job " + job.DisplayID() + " belongs to another user; only its owner can start tasks in it"
 }
 
 func holdsNode(job *core.Job, node string) bool {

@@ -52,6 +52,7 @@ func (j *stepJob) describe(news *wire.StepJob, to *member) {
 	}
 	d := j.description
 	news.Record, news.Peers, news.Digest = d.record, j.peers, j.digest
+	news.Account = j.account
 	if at := d.index[to.session.node]; to.lookups && at > 0 {
 		news.Record, news.Runs, news.Nodes = d.folded.GetRecord(), d.folded.GetRuns(), d.folded.GetNodes()
 		news.Peers = slices.Clone(d.folded.GetPeers())

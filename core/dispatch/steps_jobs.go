@@ -27,6 +27,7 @@ type stepJobs struct {
 // stepJob is one attempt, and what the agents of its nodes know of it.
 type stepJob struct {
 	job         *core.Job
+	account     *wire.JobAccount
 	nodes       *stepNodes
 	description *description     // of job and peers; nil: not needed yet
 	peers       []*wire.StepPeer // shared with queued messages, so replaced instead of changed
@@ -120,6 +121,7 @@ func (j *stepJob) informAll() {
 
 func (s *stepJobs) newJob(view *state.View, job *core.Job) *stepJob {
 	j := &stepJob{job: job, nodes: &s.steps.nodes, unheard: map[string]bool{}, members: map[string]*member{}}
+	j.account = s.steps.term.accountOf(view, job, view.Payload(job.ID))
 	j.lost, j.dropped = s.steps.nodes.lost(view, job)
 	for _, component := range wholeJob(view, job) {
 		var id uint64

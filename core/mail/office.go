@@ -16,6 +16,8 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/feature"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/internal/owner"
 	"github.com/rowelhq/rowel/core/internal/program"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/internal/watchdog"
@@ -211,6 +213,11 @@ func (o *Office) Warning() string {
 
 // send runs the program, and ends it with all that it started when its time is up.
 func (o *Office) send(ctx context.Context, l letter) error {
+	if job := l.job; job != nil && job.Spec.On().MailTo == "" {
+		if owner.CheckName(job.Spec, nameservice.System()) != nil {
+			return fmt.Errorf("job %s has no recipient: the name %s is another user's now", job.DisplayID(), job.Spec.User)
+		}
+	}
 	if l.failed != nil && len(l.failed.Placements) > 0 && o.Diagnose != nil {
 		l.body = introduction(o.Diagnose(ctx, l.failed), l.failed) + l.body
 	}

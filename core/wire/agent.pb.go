@@ -1232,6 +1232,7 @@ type ControllerMessage struct {
 	//	*ControllerMessage_ComponentEnd
 	//	*ControllerMessage_Launched
 	Kind          isControllerMessage_Kind `protobuf_oneof:"kind"`
+	HostAccount   *JobAccount              `protobuf:"bytes,147,opt,name=host_account,json=hostAccount,proto3" json:"host_account,omitempty"` // set with a start_host that has the job's spec
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1485,6 +1486,13 @@ func (x *ControllerMessage) GetLaunched() *Job {
 		if x, ok := x.Kind.(*ControllerMessage_Launched); ok {
 			return x.Launched
 		}
+	}
+	return nil
+}
+
+func (x *ControllerMessage) GetHostAccount() *JobAccount {
+	if x != nil {
+		return x.HostAccount
 	}
 	return nil
 }
@@ -2072,6 +2080,7 @@ type Launch struct {
 	Components     []*LaunchComponent     `protobuf:"bytes,7,rep,name=components,proto3" json:"components,omitempty"`                                        // of a heterogeneous job: all, in order
 	CpusPerSocket  []uint32               `protobuf:"varint,300,rep,packed,name=cpus_per_socket,json=cpusPerSocket,proto3" json:"cpus_per_socket,omitempty"` // of the job's nodes, in their order; none: each share fits in one socket
 	Notice         string                 `protobuf:"bytes,8,opt,name=notice,proto3" json:"notice,omitempty"`                                                // a line for the job's error stream, before its script starts
+	Account        *JobAccount            `protobuf:"bytes,9,opt,name=account,proto3" json:"account,omitempty"`                                              // it has the groups, and the payload has none
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2167,6 +2176,13 @@ func (x *Launch) GetNotice() string {
 		return x.Notice
 	}
 	return ""
+}
+
+func (x *Launch) GetAccount() *JobAccount {
+	if x != nil {
+		return x.Account
+	}
+	return nil
 }
 
 // One component of a heterogeneous job. The fields are those of Launch.
@@ -2814,6 +2830,7 @@ type ReadOutput struct {
 	Follow        bool                   `protobuf:"varint,5,opt,name=follow,proto3" json:"follow,omitempty"`                     // continue until the job finishes; otherwise stop at the end of the file
 	Tail          uint64                 `protobuf:"varint,6,opt,name=tail,proto3" json:"tail,omitempty"`                         // not 0: start so many bytes before the end of the file, and ignore offset
 	ForOther      bool                   `protobuf:"varint,7,opt,name=for_other,json=forOther,proto3" json:"for_other,omitempty"` // the reader is neither the job's owner nor an admin
+	Account       *JobAccount            `protobuf:"bytes,8,opt,name=account,proto3" json:"account,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2895,6 +2912,13 @@ func (x *ReadOutput) GetForOther() bool {
 		return x.ForOther
 	}
 	return false
+}
+
+func (x *ReadOutput) GetAccount() *JobAccount {
+	if x != nil {
+		return x.Account
+	}
+	return nil
 }
 
 type StopOutput struct {
@@ -3333,7 +3357,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\aJobExit\x12&\n" +
 	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\rR\x06status\x12%\n" +
-	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\xe0\t\n" +
+	"\x0ederived_status\x18\x03 \x01(\rR\rderivedStatus\"\x9a\n" +
+	"\n" +
 	"\x11ControllerMessage\x12-\n" +
 	"\awelcome\x18\x01 \x01(\v2\x11.rowel.v1.WelcomeH\x00R\awelcome\x12*\n" +
 	"\x06launch\x18\x02 \x01(\v2\x10.rowel.v1.LaunchH\x00R\x06launch\x123\n" +
@@ -3365,7 +3390,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x0fshared_settings\x18\x8f\x01 \x01(\v2\x18.rowel.v1.SharedSettingsH\x00R\x0esharedSettings\x12(\n" +
 	"\x05trial\x18\x90\x01 \x01(\v2\x0f.rowel.v1.TrialH\x00R\x05trial\x12>\n" +
 	"\rcomponent_end\x18\x91\x01 \x01(\v2\x16.rowel.v1.ComponentEndH\x00R\fcomponentEnd\x12,\n" +
-	"\blaunched\x18\x92\x01 \x01(\v2\r.rowel.v1.JobH\x00R\blaunchedB\x06\n" +
+	"\blaunched\x18\x92\x01 \x01(\v2\r.rowel.v1.JobH\x00R\blaunched\x128\n" +
+	"\fhost_account\x18\x93\x01 \x01(\v2\x14.rowel.v1.JobAccountR\vhostAccountB\x06\n" +
 	"\x04kind\"c\n" +
 	"\fComponentEnd\x12,\n" +
 	"\x06leader\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x06leader\x12%\n" +
@@ -3399,7 +3425,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"LeaderTime\x125\n" +
 	"\basked_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aaskedAt\x12.\n" +
-	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xee\x02\n" +
+	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\x9e\x03\n" +
 	"\x06Launch\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
 	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\x12\x1c\n" +
@@ -3411,7 +3437,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"components\x18\a \x03(\v2\x19.rowel.v1.LaunchComponentR\n" +
 	"components\x12'\n" +
 	"\x0fcpus_per_socket\x18\xac\x02 \x03(\rR\rcpusPerSocket\x12\x16\n" +
-	"\x06notice\x18\b \x01(\tR\x06notice\"\xa3\x01\n" +
+	"\x06notice\x18\b \x01(\tR\x06notice\x12.\n" +
+	"\aaccount\x18\t \x01(\v2\x14.rowel.v1.JobAccountR\aaccount\"\xa3\x01\n" +
 	"\x0fLaunchComponent\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12(\n" +
@@ -3466,7 +3493,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"ReportsAck\x12(\n" +
 	"\x04jobs\x18\x01 \x03(\v2\x14.rowel.v1.RunningJobR\x04jobs\x12)\n" +
-	"\x05steps\x18\x02 \x03(\v2\x13.rowel.v1.StepRangeR\x05steps\"\xd8\x01\n" +
+	"\x05steps\x18\x02 \x03(\v2\x13.rowel.v1.StepRangeR\x05steps\"\x88\x02\n" +
 	"\n" +
 	"ReadOutput\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\x12\x1f\n" +
@@ -3475,7 +3502,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x04R\x06offset\x12\x16\n" +
 	"\x06follow\x18\x05 \x01(\bR\x06follow\x12\x12\n" +
 	"\x04tail\x18\x06 \x01(\x04R\x04tail\x12\x1b\n" +
-	"\tfor_other\x18\a \x01(\bR\bforOther\"&\n" +
+	"\tfor_other\x18\a \x01(\bR\bforOther\x12.\n" +
+	"\aaccount\x18\b \x01(\v2\x14.rowel.v1.JobAccountR\aaccount\"&\n" +
 	"\n" +
 	"StopOutput\x12\x18\n" +
 	"\arequest\x18\x01 \x01(\x04R\arequest\"\xa8\x01\n" +
@@ -3602,118 +3630,122 @@ var (
 		(*Job)(nil),                   // 53: rowel.v1.Job
 		(*CommandCall)(nil),           // 54: rowel.v1.CommandCall
 		(*SharedSettings)(nil),        // 55: rowel.v1.SharedSettings
-		(*Activation)(nil),            // 56: rowel.v1.Activation
-		(*Payload)(nil),               // 57: rowel.v1.Payload
-		(*StepDefaults)(nil),          // 58: rowel.v1.StepDefaults
-		(*Failure)(nil),               // 59: rowel.v1.Failure
-		(*StepRange)(nil),             // 60: rowel.v1.StepRange
+		(*JobAccount)(nil),            // 56: rowel.v1.JobAccount
+		(*Activation)(nil),            // 57: rowel.v1.Activation
+		(*Payload)(nil),               // 58: rowel.v1.Payload
+		(*StepDefaults)(nil),          // 59: rowel.v1.StepDefaults
+		(*Failure)(nil),               // 60: rowel.v1.Failure
+		(*StepRange)(nil),             // 61: rowel.v1.StepRange
 	}
 )
 
 var file_core_wire_agent_proto_depIdxs = []int32{
-	4,  // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
-	7,  // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
-	12, // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
-	33, // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	37, // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	38, // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
-	39, // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
-	35, // 7: rowel.v1.AgentMessage.recalled:type_name -> rowel.v1.Recalled
-	40, // 8: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	41, // 9: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
-	6,  // 10: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
-	5,  // 11: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	27, // 12: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
-	42, // 13: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
-	43, // 14: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
-	8,  // 15: rowel.v1.AgentHello.obstacles:type_name -> rowel.v1.LaunchObstacles
-	44, // 16: rowel.v1.AgentHello.shared_settings:type_name -> rowel.v1.SettingsReport
-	40, // 17: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	45, // 18: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
-	10, // 19: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
-	8,  // 20: rowel.v1.Heartbeat.obstacles:type_name -> rowel.v1.LaunchObstacles
-	44, // 21: rowel.v1.Heartbeat.shared_settings:type_name -> rowel.v1.SettingsReport
-	9,  // 22: rowel.v1.LaunchObstacles.missing_users:type_name -> rowel.v1.JobUser
-	9,  // 23: rowel.v1.LaunchObstacles.found_users:type_name -> rowel.v1.JobUser
-	46, // 24: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
-	11, // 25: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
-	47, // 26: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
-	48, // 27: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	49, // 28: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	48, // 29: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
-	6,  // 30: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
-	13, // 31: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
-	50, // 32: rowel.v1.JobReports.failing:type_name -> rowel.v1.FailingAttempt
-	6,  // 33: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
-	18, // 34: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
-	22, // 35: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	25, // 36: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	30, // 37: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	31, // 38: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	32, // 39: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	28, // 40: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	29, // 41: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	37, // 42: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	51, // 43: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
-	19, // 44: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
-	21, // 45: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	52, // 46: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	26, // 47: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	53, // 48: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
-	24, // 49: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
-	54, // 50: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
-	17, // 51: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
-	34, // 52: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
-	9,  // 53: rowel.v1.ControllerMessage.look_up:type_name -> rowel.v1.JobUser
-	55, // 54: rowel.v1.ControllerMessage.shared_settings:type_name -> rowel.v1.SharedSettings
-	16, // 55: rowel.v1.ControllerMessage.trial:type_name -> rowel.v1.Trial
-	15, // 56: rowel.v1.ControllerMessage.component_end:type_name -> rowel.v1.ComponentEnd
-	53, // 57: rowel.v1.ControllerMessage.launched:type_name -> rowel.v1.Job
-	6,  // 58: rowel.v1.ComponentEnd.leader:type_name -> rowel.v1.RunningJob
-	53, // 59: rowel.v1.ComponentEnd.record:type_name -> rowel.v1.Job
-	5,  // 60: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
-	19, // 61: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	55, // 62: rowel.v1.Welcome.shared_settings:type_name -> rowel.v1.SharedSettings
-	20, // 63: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
-	20, // 64: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	56, // 65: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	40, // 66: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	40, // 67: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	53, // 68: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	57, // 69: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	24, // 70: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	23, // 71: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
-	53, // 72: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
-	58, // 73: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
-	0,  // 74: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	13, // 75: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
-	59, // 76: rowel.v1.Terminate.failure:type_name -> rowel.v1.Failure
-	6,  // 77: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,  // 78: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,  // 79: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	60, // 80: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	53, // 81: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,  // 82: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	36, // 83: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
-	53, // 84: rowel.v1.Recalled.unfinished:type_name -> rowel.v1.Job
-	26, // 85: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
-	28, // 86: rowel.v1.Recalled.suspensions:type_name -> rowel.v1.SuspendJob
-	53, // 87: rowel.v1.Recalled.components:type_name -> rowel.v1.Job
-	25, // 88: rowel.v1.Recalled.cancellations:type_name -> rowel.v1.Terminate
-	53, // 89: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	48, // 90: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	26, // 91: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
-	25, // 92: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
-	28, // 93: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
-	53, // 94: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
-	15, // 95: rowel.v1.KeptResult.component_end:type_name -> rowel.v1.ComponentEnd
-	3,  // 96: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14, // 97: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	97, // [97:98] is the sub-list for method output_type
-	96, // [96:97] is the sub-list for method input_type
-	96, // [96:96] is the sub-list for extension type_name
-	96, // [96:96] is the sub-list for extension extendee
-	0,  // [0:96] is the sub-list for field type_name
+	4,   // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
+	7,   // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
+	12,  // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
+	33,  // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
+	37,  // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	38,  // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
+	39,  // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
+	35,  // 7: rowel.v1.AgentMessage.recalled:type_name -> rowel.v1.Recalled
+	40,  // 8: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	41,  // 9: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	6,   // 10: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
+	5,   // 11: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
+	27,  // 12: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
+	42,  // 13: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
+	43,  // 14: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	8,   // 15: rowel.v1.AgentHello.obstacles:type_name -> rowel.v1.LaunchObstacles
+	44,  // 16: rowel.v1.AgentHello.shared_settings:type_name -> rowel.v1.SettingsReport
+	40,  // 17: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	45,  // 18: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	10,  // 19: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
+	8,   // 20: rowel.v1.Heartbeat.obstacles:type_name -> rowel.v1.LaunchObstacles
+	44,  // 21: rowel.v1.Heartbeat.shared_settings:type_name -> rowel.v1.SettingsReport
+	9,   // 22: rowel.v1.LaunchObstacles.missing_users:type_name -> rowel.v1.JobUser
+	9,   // 23: rowel.v1.LaunchObstacles.found_users:type_name -> rowel.v1.JobUser
+	46,  // 24: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	11,  // 25: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
+	47,  // 26: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
+	48,  // 27: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	49,  // 28: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	48,  // 29: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	6,   // 30: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
+	13,  // 31: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
+	50,  // 32: rowel.v1.JobReports.failing:type_name -> rowel.v1.FailingAttempt
+	6,   // 33: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
+	18,  // 34: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
+	22,  // 35: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
+	25,  // 36: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	30,  // 37: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	31,  // 38: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	32,  // 39: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	28,  // 40: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	29,  // 41: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	37,  // 42: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	51,  // 43: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	19,  // 44: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
+	21,  // 45: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
+	52,  // 46: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	26,  // 47: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	53,  // 48: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
+	24,  // 49: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
+	54,  // 50: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	17,  // 51: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
+	34,  // 52: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
+	9,   // 53: rowel.v1.ControllerMessage.look_up:type_name -> rowel.v1.JobUser
+	55,  // 54: rowel.v1.ControllerMessage.shared_settings:type_name -> rowel.v1.SharedSettings
+	16,  // 55: rowel.v1.ControllerMessage.trial:type_name -> rowel.v1.Trial
+	15,  // 56: rowel.v1.ControllerMessage.component_end:type_name -> rowel.v1.ComponentEnd
+	53,  // 57: rowel.v1.ControllerMessage.launched:type_name -> rowel.v1.Job
+	56,  // 58: rowel.v1.ControllerMessage.host_account:type_name -> rowel.v1.JobAccount
+	6,   // 59: rowel.v1.ComponentEnd.leader:type_name -> rowel.v1.RunningJob
+	53,  // 60: rowel.v1.ComponentEnd.record:type_name -> rowel.v1.Job
+	5,   // 61: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
+	19,  // 62: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
+	55,  // 63: rowel.v1.Welcome.shared_settings:type_name -> rowel.v1.SharedSettings
+	20,  // 64: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
+	20,  // 65: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
+	57,  // 66: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	40,  // 67: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	40,  // 68: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	53,  // 69: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	58,  // 70: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	24,  // 71: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	23,  // 72: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
+	56,  // 73: rowel.v1.Launch.account:type_name -> rowel.v1.JobAccount
+	53,  // 74: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
+	59,  // 75: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
+	0,   // 76: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	13,  // 77: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
+	60,  // 78: rowel.v1.Terminate.failure:type_name -> rowel.v1.Failure
+	6,   // 79: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,   // 80: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,   // 81: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	61,  // 82: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	53,  // 83: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,   // 84: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	56,  // 85: rowel.v1.ReadOutput.account:type_name -> rowel.v1.JobAccount
+	36,  // 86: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
+	53,  // 87: rowel.v1.Recalled.unfinished:type_name -> rowel.v1.Job
+	26,  // 88: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
+	28,  // 89: rowel.v1.Recalled.suspensions:type_name -> rowel.v1.SuspendJob
+	53,  // 90: rowel.v1.Recalled.components:type_name -> rowel.v1.Job
+	25,  // 91: rowel.v1.Recalled.cancellations:type_name -> rowel.v1.Terminate
+	53,  // 92: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	48,  // 93: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	26,  // 94: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
+	25,  // 95: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
+	28,  // 96: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
+	53,  // 97: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
+	15,  // 98: rowel.v1.KeptResult.component_end:type_name -> rowel.v1.ComponentEnd
+	3,   // 99: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14,  // 100: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	100, // [100:101] is the sub-list for method output_type
+	99,  // [99:100] is the sub-list for method input_type
+	99,  // [99:99] is the sub-list for extension type_name
+	99,  // [99:99] is the sub-list for extension extendee
+	0,   // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }

@@ -1644,8 +1644,9 @@ func (x *EndHold) GetExitCode() uint32 {
 type StepTransit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Message       *StepMessage           `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`
-	Uid           uint32                 `protobuf:"varint,2,opt,name=uid,proto3" json:"uid,omitempty"` // UID of the sender, verified by its kernel; towards an agent: UID of the permitted receiver
-	Job           *Job                   `protobuf:"bytes,3,opt,name=job,proto3" json:"job,omitempty"`  // towards an agent, in a step's first message: the job to start a host for
+	Uid           uint32                 `protobuf:"varint,2,opt,name=uid,proto3" json:"uid,omitempty"`        // UID of the sender, verified by its kernel; towards an agent: UID of the permitted receiver
+	Job           *Job                   `protobuf:"bytes,3,opt,name=job,proto3" json:"job,omitempty"`         // towards an agent, in a step's first message: the job to start a host for
+	Account       *JobAccount            `protobuf:"bytes,4,opt,name=account,proto3" json:"account,omitempty"` // set with job
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1697,6 +1698,13 @@ func (x *StepTransit) GetUid() uint32 {
 func (x *StepTransit) GetJob() *Job {
 	if x != nil {
 		return x.Job
+	}
+	return nil
+}
+
+func (x *StepTransit) GetAccount() *JobAccount {
+	if x != nil {
+		return x.Account
 	}
 	return nil
 }
@@ -1854,11 +1862,12 @@ const file_core_wire_step_proto_rawDesc = "" +
 	"\vnode_failed\x18\v \x01(\bR\n" +
 	"nodeFailed\"&\n" +
 	"\aEndHold\x12\x1b\n" +
-	"\texit_code\x18\x01 \x01(\rR\bexitCode\"q\n" +
+	"\texit_code\x18\x01 \x01(\rR\bexitCode\"\xa1\x01\n" +
 	"\vStepTransit\x12/\n" +
 	"\amessage\x18\x01 \x01(\v2\x15.rowel.v1.StepMessageR\amessage\x12\x10\n" +
 	"\x03uid\x18\x02 \x01(\rR\x03uid\x12\x1f\n" +
-	"\x03job\x18\x03 \x01(\v2\r.rowel.v1.JobR\x03job*\x94\x01\n" +
+	"\x03job\x18\x03 \x01(\v2\r.rowel.v1.JobR\x03job\x12.\n" +
+	"\aaccount\x18\x04 \x01(\v2\x14.rowel.v1.JobAccountR\aaccount*\x94\x01\n" +
 	"\fExchangeKind\x12\x1d\n" +
 	"\x19EXCHANGE_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14EXCHANGE_KIND_GATHER\x10\x01\x12\x1a\n" +
@@ -1911,6 +1920,7 @@ var (
 		(*TaskBinding)(nil),  // 26: rowel.v1.TaskBinding
 		(*StepUsage)(nil),    // 27: rowel.v1.StepUsage
 		(*Job)(nil),          // 28: rowel.v1.Job
+		(*JobAccount)(nil),   // 29: rowel.v1.JobAccount
 	}
 )
 
@@ -1944,11 +1954,12 @@ var file_core_wire_step_proto_depIdxs = []int32{
 	27, // 26: rowel.v1.TaskEnd.usage:type_name -> rowel.v1.StepUsage
 	1,  // 27: rowel.v1.StepTransit.message:type_name -> rowel.v1.StepMessage
 	28, // 28: rowel.v1.StepTransit.job:type_name -> rowel.v1.Job
-	29, // [29:29] is the sub-list for method output_type
-	29, // [29:29] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	29, // 29: rowel.v1.StepTransit.account:type_name -> rowel.v1.JobAccount
+	30, // [30:30] is the sub-list for method output_type
+	30, // [30:30] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_proto_init() }

@@ -532,7 +532,8 @@ type StepJob struct {
 	// With runs, the record has no placements, and peers has only the first node, the agent's likely neighbors and the
 	// nodes that do not forward. The agent asks the first node for any other.
 	Runs          []*PlacementRun `protobuf:"bytes,9,rep,name=runs,proto3" json:"runs,omitempty"`
-	Nodes         string          `protobuf:"bytes,10,opt,name=nodes,proto3" json:"nodes,omitempty"` // with runs: a host list of all components' nodes
+	Nodes         string          `protobuf:"bytes,10,opt,name=nodes,proto3" json:"nodes,omitempty"`     // with runs: a host list of all components' nodes
+	Account       *JobAccount     `protobuf:"bytes,11,opt,name=account,proto3" json:"account,omitempty"` // set with record
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -637,6 +638,66 @@ func (x *StepJob) GetNodes() string {
 	return ""
 }
 
+func (x *StepJob) GetAccount() *JobAccount {
+	if x != nil {
+		return x.Account
+	}
+	return nil
+}
+
+// What the controller knows of a job's user, beyond the name and the IDs in its record.
+type JobAccount struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Groups        []uint32               `protobuf:"varint,1,rep,packed,name=groups,proto3" json:"groups,omitempty"`                                                                     // the job gets them in addition to those that its node finds
+	Aliases       map[string]string      `protobuf:"bytes,2,rep,name=aliases,proto3" json:"aliases,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the entries of the specification's user_aliases with the job's user
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobAccount) Reset() {
+	*x = JobAccount{}
+	mi := &file_core_wire_step_link_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobAccount) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobAccount) ProtoMessage() {}
+
+func (x *JobAccount) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_step_link_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobAccount.ProtoReflect.Descriptor instead.
+func (*JobAccount) Descriptor() ([]byte, []int) {
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *JobAccount) GetGroups() []uint32 {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *JobAccount) GetAliases() map[string]string {
+	if x != nil {
+		return x.Aliases
+	}
+	return nil
+}
+
 // Consecutive placements that differ only in their nodes.
 type PlacementRun struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -648,7 +709,7 @@ type PlacementRun struct {
 
 func (x *PlacementRun) Reset() {
 	*x = PlacementRun{}
-	mi := &file_core_wire_step_link_proto_msgTypes[8]
+	mi := &file_core_wire_step_link_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -660,7 +721,7 @@ func (x *PlacementRun) String() string {
 func (*PlacementRun) ProtoMessage() {}
 
 func (x *PlacementRun) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_step_link_proto_msgTypes[8]
+	mi := &file_core_wire_step_link_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -673,7 +734,7 @@ func (x *PlacementRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacementRun.ProtoReflect.Descriptor instead.
 func (*PlacementRun) Descriptor() ([]byte, []int) {
-	return file_core_wire_step_link_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_step_link_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PlacementRun) GetEach() *Placement {
@@ -726,7 +787,7 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"components\x18\x05 \x01(\bR\n" +
 	"components\x12\x1a\n" +
 	"\bforwards\x18\x06 \x01(\bR\bforwards\x12\x18\n" +
-	"\alookups\x18\a \x01(\bR\alookups\"\xd7\x02\n" +
+	"\alookups\x18\a \x01(\bR\alookups\"\x87\x03\n" +
 	"\aStepJob\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12,\n" +
@@ -739,7 +800,15 @@ const file_core_wire_step_link_proto_rawDesc = "" +
 	"\x04lost\x18\b \x03(\v2\x12.rowel.v1.LostNodeR\x04lost\x12*\n" +
 	"\x04runs\x18\t \x03(\v2\x16.rowel.v1.PlacementRunR\x04runs\x12\x14\n" +
 	"\x05nodes\x18\n" +
-	" \x01(\tR\x05nodes\"V\n" +
+	" \x01(\tR\x05nodes\x12.\n" +
+	"\aaccount\x18\v \x01(\v2\x14.rowel.v1.JobAccountR\aaccount\"\x9d\x01\n" +
+	"\n" +
+	"JobAccount\x12\x16\n" +
+	"\x06groups\x18\x01 \x03(\rR\x06groups\x12;\n" +
+	"\aaliases\x18\x02 \x03(\v2!.rowel.v1.JobAccount.AliasesEntryR\aaliases\x1a:\n" +
+	"\fAliasesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"V\n" +
 	"\fPlacementRun\x12'\n" +
 	"\x04each\x18\x01 \x01(\v2\x13.rowel.v1.PlacementR\x04each\x12\x1d\n" +
 	"\n" +
@@ -769,7 +838,7 @@ func file_core_wire_step_link_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_step_link_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-	file_core_wire_step_link_proto_msgTypes  = make([]protoimpl.MessageInfo, 9)
+	file_core_wire_step_link_proto_msgTypes  = make([]protoimpl.MessageInfo, 11)
 	file_core_wire_step_link_proto_goTypes   = []any{
 		StepJobPhase(0),               // 0: rowel.v1.StepJobPhase
 		(*AttendRequest)(nil),         // 1: rowel.v1.AttendRequest
@@ -780,9 +849,11 @@ var (
 		(*StepPeer)(nil),              // 6: rowel.v1.StepPeer
 		(*StepSupport)(nil),           // 7: rowel.v1.StepSupport
 		(*StepJob)(nil),               // 8: rowel.v1.StepJob
-		(*PlacementRun)(nil),          // 9: rowel.v1.PlacementRun
-		(*Job)(nil),                   // 10: rowel.v1.Job
-		(*Placement)(nil),             // 11: rowel.v1.Placement
+		(*JobAccount)(nil),            // 9: rowel.v1.JobAccount
+		(*PlacementRun)(nil),          // 10: rowel.v1.PlacementRun
+		nil,                           // 11: rowel.v1.JobAccount.AliasesEntry
+		(*Job)(nil),                   // 12: rowel.v1.Job
+		(*Placement)(nil),             // 13: rowel.v1.Placement
 	}
 )
 
@@ -791,20 +862,22 @@ var file_core_wire_step_link_proto_depIdxs = []int32{
 	5,  // 1: rowel.v1.OpenStepLinksResponse.lost:type_name -> rowel.v1.LostNode
 	8,  // 2: rowel.v1.StepSupport.jobs:type_name -> rowel.v1.StepJob
 	0,  // 3: rowel.v1.StepJob.phase:type_name -> rowel.v1.StepJobPhase
-	10, // 4: rowel.v1.StepJob.record:type_name -> rowel.v1.Job
+	12, // 4: rowel.v1.StepJob.record:type_name -> rowel.v1.Job
 	6,  // 5: rowel.v1.StepJob.peers:type_name -> rowel.v1.StepPeer
 	5,  // 6: rowel.v1.StepJob.lost:type_name -> rowel.v1.LostNode
-	9,  // 7: rowel.v1.StepJob.runs:type_name -> rowel.v1.PlacementRun
-	11, // 8: rowel.v1.PlacementRun.each:type_name -> rowel.v1.Placement
-	3,  // 9: rowel.v1.StepLinkService.Open:input_type -> rowel.v1.OpenStepLinksRequest
-	1,  // 10: rowel.v1.AttachedJobService.Attend:input_type -> rowel.v1.AttendRequest
-	4,  // 11: rowel.v1.StepLinkService.Open:output_type -> rowel.v1.OpenStepLinksResponse
-	2,  // 12: rowel.v1.AttachedJobService.Attend:output_type -> rowel.v1.AttendResponse
-	11, // [11:13] is the sub-list for method output_type
-	9,  // [9:11] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	10, // 7: rowel.v1.StepJob.runs:type_name -> rowel.v1.PlacementRun
+	9,  // 8: rowel.v1.StepJob.account:type_name -> rowel.v1.JobAccount
+	11, // 9: rowel.v1.JobAccount.aliases:type_name -> rowel.v1.JobAccount.AliasesEntry
+	13, // 10: rowel.v1.PlacementRun.each:type_name -> rowel.v1.Placement
+	3,  // 11: rowel.v1.StepLinkService.Open:input_type -> rowel.v1.OpenStepLinksRequest
+	1,  // 12: rowel.v1.AttachedJobService.Attend:input_type -> rowel.v1.AttendRequest
+	4,  // 13: rowel.v1.StepLinkService.Open:output_type -> rowel.v1.OpenStepLinksResponse
+	2,  // 14: rowel.v1.AttachedJobService.Attend:output_type -> rowel.v1.AttendResponse
+	13, // [13:15] is the sub-list for method output_type
+	11, // [11:13] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_step_link_proto_init() }
@@ -819,7 +892,7 @@ func file_core_wire_step_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_step_link_proto_rawDesc), len(file_core_wire_step_link_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   9,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

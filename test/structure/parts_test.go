@@ -23,7 +23,7 @@ var parts = []part{
 		"core/inputfile":         0,
 		"sdk":                    2,
 		"plugins":                3,
-		"core/internal/topology": 3, "core/internal/plugindata": 4, "core/internal/avoid": 4, "core/internal/jobenv": 2, "core/internal/program": 3,
+		"core/internal/topology": 3, "core/internal/plugindata": 4, "core/internal/avoid": 4, "core/internal/owner": 2, "core/internal/jobenv": 2, "core/internal/program": 3,
 		"core/plugin":     4,
 		"core/activation": 5, "core/recording": 5, "core/shadow": 5, "core/internal/faultyjobs": 5,
 	}},

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/user"
 	"runtime"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -15,7 +16,10 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/mountns"
+	"github.com/rowelhq/rowel/core/internal/nameservice"
+	"github.com/rowelhq/rowel/core/internal/owner"
 	"github.com/rowelhq/rowel/core/internal/usergroups"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 // account is the user that a job runs as.
@@ -37,8 +41,9 @@ type account struct {
 // resolveAccount finds the job's user on this node, for an agent that runs as the uid
 // self. An agent that is not root can run
 // jobs of its own user only; one that is root needs the user to be known here, because
-// a user's further groups come from the node.
-func resolveAccount(spec *core.JobSpec, self int) (account, error) {
+// a user's further groups come from the node, besides those that the controller has sent. If the job's UID or name is
+// another account's here, the error is an *owner.ChangedError.
+func resolveAccount(spec *core.JobSpec, sent *wire.JobAccount, self int) (account, error) {
 	acc := account{name: spec.User, home: "/"}
 	if spec.From().Attached { // as in Slurm, batch jobs are spared the lookup
 		acc.group = groupName(spec.GID)
@@ -54,15 +59,44 @@ func resolveAccount(spec *core.JobSpec, self int) (account, error) {
 		return account{}, fmt.Errorf("permission denied: the agent runs as uid %d and cannot start a job as uid %d; run the agent as root", self, spec.UID)
 	case err != nil && !errors.As(err, new(user.UnknownUserIdError)):
 		return account{}, lookupError{fmt.Errorf("look up user %s: %w", spec.User, err)}
-	case err != nil:
+	}
+	if err := checkOwner(spec, sent); err != nil {
+		return account{}, err
+	}
+	if err != nil {
 		return account{}, fmt.Errorf("user %s (uid %d) not found on this node: %w", spec.User, spec.UID, err)
 	}
 	groups, err := groupsOf(known)
 	if err != nil {
 		return account{}, lookupError{fmt.Errorf("groups of user %s: %w", known.Username, err)}
 	}
+	if groups, err = mergeGroups(sent.GetGroups(), groups); err != nil {
+		return account{}, fmt.Errorf("groups of user %s: %w", spec.User, err)
+	}
 	acc.credential = &syscall.Credential{Uid: spec.UID, Gid: spec.GID, Groups: groups}
 	return acc, nil
+}
+
+func checkOwner(spec *core.JobSpec, sent *wire.JobAccount) error {
+	err := owner.Check(spec, sent.GetAliases(), nameservice.Direct{})
+	if err == nil || errors.As(err, new(*owner.ChangedError)) {
+		return err
+	}
+	return lookupError{fmt.Errorf("look up user %s: %w", spec.User, err)}
+}
+
+// maxGroups is NGROUPS_MAX of Linux.
+const maxGroups = 65536
+
+// mergeGroups returns the groups of both lists. It drops none: a job with fewer might silently skip files.
+func mergeGroups(sent, found []uint32) ([]uint32, error) {
+	all := slices.Concat(sent, found)
+	slices.Sort(all)
+	all = slices.Compact(all)
+	if len(all) > maxGroups {
+		return nil, fmt.Errorf("too many groups: %d, the kernel's limit is %d; remove the user from some", len(all), maxGroups)
+	}
+	return all, nil
 }
 
 // lookupTimeout bounds the wait for NSS, which hangs while its directory server does. A minute would count as a run
@@ -70,12 +104,12 @@ func resolveAccount(spec *core.JobSpec, self int) (account, error) {
 const lookupTimeout = 45 * time.Second
 
 // awaitAccount is resolveAccount for this process, with a timeout.
-func awaitAccount(spec *core.JobSpec) (account, error) {
+func awaitAccount(spec *core.JobSpec, sent *wire.JobAccount) (account, error) {
 	var acc account
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		acc, err = resolveAccount(spec, os.Geteuid())
+		acc, err = resolveAccount(spec, sent, os.Geteuid())
 		done <- err
 	}()
 	select {
@@ -175,7 +209,7 @@ func takeFileRights(c *syscall.Credential) error {
 
 // groupName returns the number of a group that has no name on this node.
 func groupName(gid uint32) string {
-	group, err := user.LookupGroupId(number(uint64(gid)))
+	group, err := usergroups.ByID(number(uint64(gid)))
 	if err != nil {
 		return number(uint64(gid))
 	}

@@ -33,7 +33,7 @@ func TestAccountIsRefusedWhenItCannotBeTakenOn(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			_, err := resolveAccount(&core.JobSpec{User: "bob", UID: test.uid}, test.self)
+			_, err := resolveAccount(&core.JobSpec{User: "bob", UID: test.uid}, nil, test.self)
 			if err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("error %v, want one about %q", err, test.want)
 			}
@@ -90,5 +90,19 @@ func TestAllocationsVariablesHaveTheLaunchName(t *testing.T) {
 	variables := Description{Job: &core.Job{Spec: spec, Placements: []core.Placement{{Node: "n1"}}}}.Variables()
 	if !slices.Contains(variables, "SLURM_JOB_NAME=own") || strings.Contains(strings.Join(variables, " "), spec.Name) {
 		t.Errorf("the variables are %q", variables)
+	}
+}
+
+func TestGroupsAreMergedUpToTheKernelsLimit(t *testing.T) {
+	if all, err := mergeGroups([]uint32{500, 100}, []uint32{100, 600}); !slices.Equal(all, []uint32{100, 500, 600}) {
+		t.Errorf("got %v, %v", all, err)
+	}
+	most := make([]uint32, maxGroups)
+	for i := range most {
+		most[i] = uint32(i)
+	}
+	_, atLimit := mergeGroups(most, most)
+	if _, beyond := mergeGroups(most, []uint32{maxGroups}); atLimit != nil || beyond == nil {
+		t.Errorf("at the limit: %v; beyond it: %v", atLimit, beyond)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/internal/userfs"
 	"github.com/rowelhq/rowel/core/internal/chans"
+	"github.com/rowelhq/rowel/core/internal/owner"
 )
 
 // nodeError marks a launch error that no request can cause and that other jobs would meet too.
@@ -40,6 +41,10 @@ func (j *job) launchFailure(err error) core.JobReport {
 		report := *j.stopped // nothing changes it any more
 		report.Message = strings.TrimPrefix(report.Message+"; ", "; ") + "its launch was still waiting for " + hang.Path
 		return report
+	}
+	if changed, hasChanged := errors.AsType[*owner.ChangedError](err); hasChanged {
+		changed.Node = j.node
+		return core.JobReport{State: core.JobBootFail, Reason: owner.ReasonChanged, Message: changed.Error(), Unstarted: true}
 	}
 	if errors.As(err, new(nodeError)) {
 		report := NodeFault(j.node, err)

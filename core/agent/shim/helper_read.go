@@ -118,7 +118,7 @@ func (s *readServer) newReader(request *wire.ReadOutput) (*outputReader, error) 
 	if err != nil {
 		return nil, err
 	}
-	output, err := FindOutput(s.spool, job, cmp.Or(job.BatchHost(), s.node), request.GetStream())
+	output, err := FindOutput(s.spool, job, request.GetAccount(), cmp.Or(job.BatchHost(), s.node), request.GetStream())
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/userfs"
 	"github.com/rowelhq/rowel/core/agent/pattern"
 	"github.com/rowelhq/rowel/core/agent/spool"
+	"github.com/rowelhq/rowel/core/internal/owner"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -77,14 +78,15 @@ type Output struct {
 
 // FindOutput says where a stream of a job goes. Its error says that the job's user is
 // not known here, so that nothing may be read for him.
-func FindOutput(s *spool.Spool, job *core.Job, node string, stream wire.OutputStream) (Output, error) {
-	acc, err := resolveAccount(job.Spec, os.Geteuid())
-	if err != nil && os.Geteuid() == 0 {
-		return Output{}, err // without the account, root would read what the user may not
-	}
+func FindOutput(s *spool.Spool, job *core.Job, sent *wire.JobAccount, node string, stream wire.OutputStream) (Output, error) {
 	stdout, stderr := outputFiles(s, job, node)
 	if stream == wire.OutputStream_OUTPUT_STREAM_STDERR {
 		stdout = stderr
+	}
+	acc, err := resolveAccount(job.Spec, sent, os.Geteuid())
+	isFormerUsersSpool := stdout.spool && errors.As(err, new(*owner.ChangedError)) // the spool is read without an account
+	if err != nil && os.Geteuid() == 0 && !isFormerUsersSpool {
+		return Output{}, err // without the account, root would read what the user may not
 	}
 	acc.submittedAt = job.SubmittedAt
 	attempt := spool.Attempt{Job: job.ID, Number: job.Attempt}

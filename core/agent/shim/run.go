@@ -40,7 +40,7 @@ func (j *job) run() core.JobReport {
 
 // runWithHooks runs the job between the node's prolog and epilog.
 func (j *job) runWithHooks() core.JobReport {
-	acc, err := awaitAccount(j.info.Spec)
+	acc, err := awaitAccount(j.info.Spec, j.order.GetLaunch().GetAccount())
 	acc.submittedAt = j.info.SubmittedAt
 	if err != nil {
 		return j.launchFailure(err)

@@ -16,7 +16,10 @@ func (s *server) answerSSH(request adopt.Request) (reply adopt.Reply) {
 	s.mu.Lock()
 	j := s.job
 	s.mu.Unlock()
-	if j == nil || j.info.Spec.UID != request.UID || request.Op != adopt.OpList && j.attempt != request.Job.Attempt {
+	if j == nil || !request.IsOwner(j.info.Spec, j.order.GetLaunch().GetAccount().GetAliases()) {
+		return reply
+	}
+	if request.Op != adopt.OpList && j.attempt != request.Job.Attempt {
 		return reply
 	}
 	if request.Op == adopt.OpTrace { // outside the lock, because it reads /proc

@@ -60,10 +60,10 @@ func Open(dir string) (*Spool, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create the spool directory: %w", err)
 	}
-	// Users pass through to their scripts and outputs but cannot list them.
+	// Users pass through to their scripts but cannot list them. Output outlasts accounts, so only the API serves it.
 	modes := map[string]fs.FileMode{
 		"jobs": 0o700, "links": 0o700, "records": 0o700, "opened": 0o700, "shims": 0o700, "ssh": 0o700, "survivors": 0o700,
-		"scripts": 0o711, "output": 0o711, "tmp": 0o711,
+		"scripts": 0o711, "output": 0o700, "tmp": 0o711,
 	}
 	for name, mode := range modes {
 		path := filepath.Join(dir, name)

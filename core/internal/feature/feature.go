@@ -128,4 +128,5 @@ const (
 const (
 	Backlog    = 10 // an entry's work is bounded, and the elements of an array that share a fate stay one record
 	OwnerNames = 10 // a job's owner has both its UID and its user's name
+	JobGroups  = 10 // core.Payload.Groups
 )

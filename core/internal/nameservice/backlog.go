@@ -23,7 +23,8 @@ const (
 
 // backlog runs lookups, bounds those that hang, and finds out when the name service answers again.
 type backlog struct {
-	wait time.Duration // after which a lookup is overdue
+	wait  time.Duration // after which a lookup is overdue
+	files localFiles
 
 	mu        sync.Mutex
 	running   int       // guarded by mu

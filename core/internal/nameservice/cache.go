@@ -38,15 +38,19 @@ type entry[V any] struct {
 	err          error     // of the last lookup
 	failingSince time.Time // the first lookup after the last success
 	until        time.Time // of the next lookup
+	edition      uint64    // of the local files, when the last lookup began
 
 	waited <-chan struct{} // closed once callers need not wait for the running lookup any more; nil: none runs
 }
 
 // get answers a query from the cache, or from a lookup that concurrent callers share.
 func (c *cache[K, V]) get(b *backlog, q query[K, V]) (value V, _ error) {
+	edition := b.files.edition()
 	c.mu.Lock()
 	e := c.entryOf(q.key)
-	if !time.Now().Before(e.until) {
+	isOutdated := e.edition < edition && e.waited == nil
+	if isOutdated || !time.Now().Before(e.until) {
+		e.edition = edition
 		c.refresh(b, q, e)
 	}
 	waited := e.waited

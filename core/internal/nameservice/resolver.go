@@ -51,7 +51,8 @@ type Group struct {
 	GID  uint32
 }
 
-// Resolver looks up users and groups, and caches the answers. It is safe for concurrent use.
+// Resolver looks up users and groups, and caches the answers until they expire or the local files change.
+// It is safe for concurrent use.
 //
 // During an outage most directories answer "no such user", so no failure is final: with an error, each method also
 // returns the last answer of the past hour, or the zero value.
@@ -117,6 +118,10 @@ func (r *Resolver) findGroupIDs(uid uint32) ([]uint32, error) {
 // could not be looked up either. It reads memory only.
 func (r *Resolver) VanishedGroup(uid uint32) error { return r.vanished.get(uid).err }
 
+// KnownGroupIDs returns the last list of GroupIDs together with the groups that have vanished from it, or nil. It reads
+// memory only. The caller must not change the result.
+func (r *Resolver) KnownGroupIDs(uid uint32) []uint32 { return r.vanished.get(uid).groups }
+
 // UserName returns the present or last known name of a user, or else the UID in decimal.
 func (r *Resolver) UserName(uid uint32) string {
 	if found, _ := r.UserByID(uid); found.Name != "" {
@@ -152,9 +157,18 @@ var finders = map[string]func(key string){
 	userSubject:       func(name string) { _, _ = findUser(name) },
 	uidSubject:        func(uid string) { _, _ = user.LookupId(uid) },
 	groupSubject:      func(name string) { _, _ = findGroup(name) },
-	gidSubject:        func(gid string) { _, _ = user.LookupGroupId(gid) },
+	gidSubject:        func(gid string) { _, _ = usergroups.ByID(gid) },
 	membershipSubject: func(uid string) { _, _ = groupsOfAccount(user.LookupId(uid)) },
 }
+
+// Direct looks up users without a cache or a time limit, for the process of one job.
+type Direct struct{}
+
+// User looks up a user by name.
+func (Direct) User(name string) (User, error) { return findUser(name) }
+
+// UserByID looks up a user by UID.
+func (Direct) UserByID(uid uint32) (User, error) { return findUID(uid) }
 
 // IsNotFound reports whether the name service answered that there is no such entry. A container may have no /etc/passwd.
 func IsNotFound(err error) bool {
@@ -172,9 +186,9 @@ func findUser(name string) (User, error) { return toUser(user.Lookup(name)) }
 
 func findUID(uid uint32) (User, error) { return toUser(user.LookupId(decimal(uid))) }
 
-func findGroup(name string) (Group, error) { return toGroup(user.LookupGroup(name)) }
+func findGroup(name string) (Group, error) { return toGroup(usergroups.ByName(name)) }
 
-func findGID(gid uint32) (Group, error) { return toGroup(user.LookupGroupId(decimal(gid))) }
+func findGID(gid uint32) (Group, error) { return toGroup(usergroups.ByID(decimal(gid))) }
 
 func groupsOfAccount(account *user.User, err error) ([]uint32, error) {
 	if err != nil {

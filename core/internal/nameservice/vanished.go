@@ -13,7 +13,7 @@ type vanishedGroups struct {
 	byUID map[uint32]lastList // guarded by mu
 }
 
-// lastList has the groups of a user before any vanished.
+// lastList has the groups of a user, with those that have vanished.
 type lastList struct {
 	groups []uint32
 	err    error // a failure, for one that has vanished since; or nil
@@ -22,14 +22,14 @@ type lastList struct {
 // note compares a user's present groups with the last ones. It calls find for those that are missing.
 func (v *vanishedGroups) note(uid uint32, present []uint32, find func(gid uint32) (Group, error)) {
 	last := v.get(uid)
-	next := lastList{groups: present}
+	next := lastList{groups: slices.Clip(present)}
 	for _, gid := range last.groups {
 		if slices.Contains(present, gid) {
 			continue
 		}
 		if _, err := find(gid); err != nil {
-			next = lastList{groups: last.groups, err: failure{error: err, since: time.Now().Add(-FailingFor(last.err))}}
-			break
+			next.groups = append(next.groups, gid)
+			next.err = failure{error: err, since: time.Now().Add(-FailingFor(last.err))}
 		}
 	}
 

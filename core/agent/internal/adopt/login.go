@@ -20,11 +20,12 @@ const pollInterval = 10 * time.Millisecond
 type Login struct {
 	Spool      *spool.Spool
 	UID        uint32
+	User       string
 	Connection string // as in SSH_CONNECTION; may be empty
 
 	RequireSource bool // refuse a user with several jobs, unless one of them opened the connection
 
-	// ClusterJobs lists the user's running jobs from a controller.
+	// ClusterJobs lists the user's running jobs from a controller, by the user's name.
 	ClusterJobs func(context.Context) ([]*core.Job, error)
 }
 
@@ -88,7 +89,7 @@ func (l *Login) jobs(ctx context.Context) (jobs []Job, _ error) {
 			}
 		}
 	}
-	list := Request{Op: OpList, UID: l.UID}
+	list := Request{Op: OpList, UID: l.UID, User: l.User}
 	shims, err := callShims(ctx, l.Spool, list)
 	if err != nil {
 		return nil, fmt.Errorf("%w; check that the agent uses this spool directory", err)

@@ -6,6 +6,7 @@
 package adopt
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,6 +21,7 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/procfs"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/internal/localsock"
+	"github.com/rowelhq/rowel/core/internal/owner"
 )
 
 // AgentSocket is the name of the agent's socket. The others have the names of their shims.
@@ -44,9 +46,15 @@ const (
 type Request struct {
 	Op         Op
 	UID        uint32
+	User       string // with OpList; empty from a login of 0.7.0
 	Job        Job
 	Process    procfs.Stat // to adopt; it must be the caller's parent
 	Connection string      // as in SSH_CONNECTION
+}
+
+// IsOwner reports whether a job is of the user who logs in. The other operations concern a job that OpList has returned.
+func (r Request) IsOwner(job *core.JobSpec, aliases owner.Aliases) bool {
+	return owner.Is(job, r.UID, cmp.Or(r.User, job.User), aliases)
 }
 
 // Reply answers a Request.

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
+	"strconv"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
@@ -12,7 +13,7 @@ import (
 // Token is the secret of an API or join token. Its text form is rowel_ID_KEY_PIN.
 type Token struct {
 	ID  string
-	key string // 130 random bits
+	key string // 130 random bits, and after uidMark a UID if it has one
 	Pin string // first half of the CA's fingerprint, with which the holder verifies controllers
 }
 
@@ -25,6 +26,22 @@ const NoPin = "00000000000000000000000000000000"
 // NewToken returns a random token for the CA with the given fingerprint.
 func NewToken(fingerprint string) Token {
 	return Token{ID: strings.ToLower(rand.Text()[:10]), key: rand.Text(), Pin: fingerprint[:len(fingerprint)/2]}
+}
+
+// uidMark is no character of the random part.
+const uidMark = "u"
+
+// ForUID returns the token with the UID of its user's account. Hash covers the UID, so its holder cannot change it.
+func (s Token) ForUID(uid uint32) Token {
+	s.key += uidMark + strconv.FormatUint(uint64(uid), 10)
+	return s
+}
+
+// UID returns the argument of ForUID, if the token has one.
+func (s Token) UID() (uid uint32, hasUID bool) {
+	_, text, _ := strings.Cut(s.key, uidMark)
+	n, err := strconv.ParseUint(text, 10, 32)
+	return uint32(n), err == nil
 }
 
 // String returns the text form, including the secret key.

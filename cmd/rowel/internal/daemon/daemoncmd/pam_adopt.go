@@ -75,7 +75,7 @@ func runPAMAdopt(c *cli.Context) error {
 	ctx, cancel := context.WithTimeout(c.Context, loaded.Hooks.Timeout+loginTimeout)
 	defer cancel()
 	login := agent.SSHLogin{
-		SpoolDir: loaded.Spool(), UID: account.UID, Connection: os.Getenv("SSH_CONNECTION"),
+		SpoolDir: loaded.Spool(), UID: account.UID, User: account.Name, Connection: os.Getenv("SSH_CONNECTION"),
 		RequireSource: c.Bool("require-source-job"), RunningJobs: runningJobsOf(account.Name),
 	}
 	if err := act(login, ctx); err != nil {
