@@ -225,6 +225,14 @@ func requestAbout(t *testing.T, method protoreflect.MethodDescriptor, job core.J
 	return request.Interface()
 }
 
+// userWithUID returns alice, who owns the job of populated, or a user without a name.
+func userWithUID(uid uint32) identity {
+	if uid == ownerUID {
+		return asAlice
+	}
+	return identity{User: fmt.Sprint(uid), UID: uid, Role: core.RoleUser}
+}
+
 func TestUsersSeeOfOthersJobsWhatTheSpecificationSays(t *testing.T) {
 	const secret = "/tmp" // where the job works
 	for _, tc := range []struct {
@@ -242,7 +250,7 @@ func TestUsersSeeOfOthersJobsWhatTheSpecificationSays(t *testing.T) {
 			uid  uint32
 			sees bool
 		}{{ownerUID, tc.owner}, {otherUID, tc.other}} {
-			ctx := context.WithValue(t.Context(), callerKey{}, identity{User: fmt.Sprint(who.uid), UID: who.uid, Role: core.RoleUser})
+			ctx := context.WithValue(t.Context(), callerKey{}, userWithUID(who.uid))
 			access := r.server.jobAccessOf(ctx)
 			shown := access.visibleRecords([]*core.Job{job})
 			if sees := len(shown) == 1 && shown[0].GetSpec().GetWorkDir() == secret; sees != who.sees {
@@ -265,7 +273,7 @@ func TestUsersSeeOfOthersJobsWhatTheSpecificationSays(t *testing.T) {
 func TestScriptsAndEnvironmentsAreTheirOwners(t *testing.T) {
 	r, id := populated(t, "")
 	for uid, sees := range map[uint32]bool{ownerUID: true, otherUID: false} {
-		ctx := context.WithValue(t.Context(), callerKey{}, identity{User: fmt.Sprint(uid), UID: uid, Role: core.RoleUser})
+		ctx := context.WithValue(t.Context(), callerKey{}, userWithUID(uid))
 		answer, err := jobService{r.server}.get(ctx, &wire.GetJobRequest{Ref: &wire.JobRef{Id: uint64(id)}})
 		if err != nil || (answer.GetPayload() != nil) != sees {
 			t.Errorf("user %d gets %v, %v", uid, answer.GetPayload(), err)

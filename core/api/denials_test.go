@@ -84,9 +84,7 @@ func TestOnlyTheOwnerKeepsAnAttachedJob(t *testing.T) {
 	r, job := populated(t, "")
 	r.server.config.Attend = func(context.Context, core.JobID, func(string) error) error { return nil }
 	for uid, want := range map[uint32]core.Code{ownerUID: "", 7003: "attend_denied"} {
-		caller := callerNamed("carol", core.RoleUser)
-		caller.UID = uid
-		ctx := context.WithValue(t.Context(), callerKey{}, caller)
+		ctx := context.WithValue(t.Context(), callerKey{}, userWithUID(uid))
 		err := attachedJobService{server: r.server}.Attend(ctx, connect.NewRequest(&wire.AttendRequest{Job: uint64(job)}), nil)
 		if core.CodeOf(err) != want || want == "" && err != nil {
 			t.Errorf("UID %d: %v, want %q", uid, err, want)

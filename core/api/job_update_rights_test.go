@@ -63,7 +63,7 @@ func TestOnlyTheOwnerOrAnAdminChoosesAJobsFiles(t *testing.T) {
 		valueOf(f.change(asCarol, core.JobChanges{Name: new("first")}, id))
 		valueOf(f.change(c.caller, core.JobChanges{Name: new("second")}, id))
 		job := f.job(id)
-		same(t, "reads as another", diagnose.IsForOtherReader(readingAs(c.caller.context(), job)), c.code != "")
+		same(t, "reads as another", diagnose.IsForOtherReader(f.server.readingAs(c.caller.context(), job)), c.code != "")
 		sameList(t, c.caller.User, []string{job.Spec.Name, pattern.StreamFile(job, false)}, "second", c.file)
 	}
 }

@@ -52,7 +52,8 @@ func TestUpdatePassesTheChecksOfWhatItChanges(t *testing.T) {
 			f.start(id)
 		}
 		c.setUp(f)
-		answer := valueOf(f.change(asAlice, c.changes, id))
+		owner := with(asAlice, func(caller *identity) { caller.User = f.job(id).Spec.User })
+		answer := valueOf(f.change(owner, c.changes, id))
 		same(t, name, core.KindOf(wire.ToOutcome(answer.Outcomes[0])), c.want)
 		same(t, name+" is proposed and applied", []bool{len(f.proposed) == 1, answer.Changed == 1},
 			[]bool{c.want == core.Internal, c.want == core.Internal})

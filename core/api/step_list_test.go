@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -49,7 +48,7 @@ func TestStepsAreAsPrivateAsTheirJob(t *testing.T) {
 		r, id := populated(t, privacy)
 		r.must(core.RecordSteps{Steps: stepsOf(r.store.View().Job(id), 0, 1)})
 		for uid, want := range map[uint32]string{ownerUID: "[secret]", otherUID: ofOther} {
-			ctx := context.WithValue(t.Context(), callerKey{}, identity{User: fmt.Sprint(uid), UID: uid, Role: core.RoleUser})
+			ctx := context.WithValue(t.Context(), callerKey{}, userWithUID(uid))
 			answer, err := stepService{r.server}.list(ctx, &wire.ListStepsRequest{Jobs: []uint64{uint64(id)}})
 			got := "none"
 			for _, step := range answer.GetSteps() {

@@ -70,10 +70,7 @@ func (s *Server) respellUsers(ctx context.Context, pass int) error {
 		maps.Copy(changed, names.Changed(ctx, []string{name}))
 		inUse[name] = true
 	}
-	maps.DeleteFunc(names.Aliases, func(alias, user string) bool {
-		isRename := core.UserNameStem(alias) != core.UserNameStem(user) // the history has jobs under the former name
-		return !inUse[user] && !isRename
-	})
+	maps.DeleteFunc(names.Aliases, func(alias, user string) bool { return !inUse[user] && !s.isRename(alias, user) })
 	maps.DeleteFunc(changed, func(alias, _ string) bool { return !core.IsUserName(alias) }) // a token's name may be anything
 	if len(changed) == 0 && maps.Equal(names.Aliases, current.UserAliases) {
 		return nil
@@ -92,6 +89,16 @@ func (s *Server) respellUsers(ctx context.Context, pass int) error {
 	}
 	s.log.Info("spellings of user names recorded in the specification", "blocks", editedText(edit.Keys))
 	return nil
+}
+
+// isRename reports whether an alias links the former and the present name of an account. It stays as long as the account,
+// because the history has jobs under the former name.
+func (s *Server) isRename(alias, user string) bool {
+	hasAccount := func(name string) bool {
+		account, _ := s.config.Names.User(name) // during an outage, the last known one
+		return account.Name != ""
+	}
+	return core.UserNameStem(alias) != core.UserNameStem(user) && (hasAccount(alias) || hasAccount(user))
 }
 
 // duplicateUserWarnings tells an operator of the users with a block under each of two spellings, as earlier releases allowed.

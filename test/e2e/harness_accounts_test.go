@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/rowelhq/rowel/test/network"
@@ -25,8 +26,9 @@ type accountMachine struct {
 	config string // of a node's agent
 }
 
-// newAccountSite takes the lines of /etc/passwd and /etc/group, beside root's, that all machines have at first.
-func newAccountSite(t *testing.T, users, groups string) *accountSite {
+// newAccountSite takes the lines of /etc/passwd and /etc/group, beside root's, that all machines have at first, and
+// more lines for the agent block of the nodes.
+func newAccountSite(t *testing.T, users, groups string, agentSettings ...string) *accountSite {
 	host, dir, secure := network.New(t, 1).Hosts[0], t.TempDir(), newAuthority(t)
 	s := &accountSite{accountMachine: newAccountMachine(t, host, users, groups), shared: newSharedDir(t)}
 	const data = "/var/lib/rowel" // where commands find the socket
@@ -42,7 +44,8 @@ func newAccountSite(t *testing.T, users, groups string) *accountSite {
 	for _, name := range []string{"n1", "n2"} {
 		node := newAccountMachine(t, host, users, groups)
 		text = fmt.Sprintf("name = %q\ndata_dir = \"/var/lib/node\"\n%s\n", name, secure.settings("agent", name))
-		text += "agent {\ncontrollers = [\"127.0.0.1:6817\"]\ncontrol_groups = \"off\"\n}\n"
+		text += "agent {\ncontrollers = [\"127.0.0.1:6817\"]\ncontrol_groups = \"off\"\n"
+		text += strings.Join(agentSettings, "\n") + "\n}\n"
 		node.config = writeFile(t, dir, name+".hcl", text, 0o644)
 		node.daemon("/run/bin/rowel", "agent", "-config", node.config)
 		s.await("rowel scontrol show node " + name)

@@ -28,6 +28,23 @@ func TestJobGetsTheGroupsOfItsSubmissionAndOfItsNode(t *testing.T) {
 	}
 }
 
+func TestGroupsReachNodesWithoutDirectLinks(t *testing.T) {
+	t.Parallel()
+	for name, settings := range map[string]string{
+		"with the first step": "direct_links = false",
+		"with the allocation": "direct_links = false\n}\nhooks {\nprolog = \"/bin/true\"\nat_allocation = true",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newAccountSite(t, passwdLine("ann", annUID), "", settings)
+			s.setGroups("lab:x:500:ann\n")
+			if got := s.output(annUID, "-N2", "rowel srun id -G"); got != "100 500 100 500" {
+				t.Errorf("the tasks have %q", got)
+			}
+		})
+	}
+}
+
 func TestRecurringJobLosesAGroupThatItsUserHasLeft(t *testing.T) {
 	t.Parallel()
 	s := newAccountSite(t, passwdLine("ann", annUID), "")
