@@ -180,12 +180,12 @@ func TestJobWaitsUntilItsNodeFindsItsUser(t *testing.T) {
 	}
 }
 
-func TestJobGetsNoGroupThatOnlyTheControllerKnows(t *testing.T) {
+func TestJobGetsAGroupThatOnlyTheControllerKnows(t *testing.T) {
 	t.Parallel()
 	h := newHangCluster(t)
 	h.startAll()
 	h.mounts[hangNode].bind(writeFile(t, h.dir, "local-group", "root:x:0:\n", 0o644), "/etc/group")
 	job := h.jobOf(directoryUser, directoryUID)
-	job.Payload = h.script("groups", fmt.Sprintf("! id -G | grep -qw %d", directoryUID-1)).Payload
-	h.newJobStream(job).wantJob(hangTimeout, "that must lack the group")
+	job.Payload = h.script("groups", fmt.Sprintf("id -G | grep -qw %d", directoryUID-1)).Payload
+	h.newJobStream(job).wantJob(hangTimeout, "that needs the group")
 }
