@@ -21,8 +21,8 @@ func checkLocalPeer(ctx context.Context, conn net.Conn) error {
 		return fmt.Errorf("cannot identify the other controller's user: %w", err)
 	}
 	if own := os.Geteuid(); uid != own && uid != 0 {
-		return fmt.Errorf("permission denied: without TLS, all controllers must run as one user, but one has UID %d and one UID %d; "+
-			"run them as one user, or configure the tls block", own, uid)
+		return fmt.Errorf("%w: without TLS, all controllers must run as one user, but one has UID %d and one UID %d; "+
+			"run them as one user, or configure the tls block", os.ErrPermission, own, uid)
 	}
 	return nil
 }

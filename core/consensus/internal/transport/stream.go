@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -36,7 +37,8 @@ type Config struct {
 	Timeout         time.Duration // for one handshake or RPC
 	SnapshotTimeout time.Duration // for one read while a snapshot is being received
 
-	// Authenticate is called for each connection, incoming or outgoing, before anything is sent on it.
+	// Authenticate is called for each connection, incoming or outgoing, before anything is read or sent on it. Its
+	// error wraps os.ErrPermission if it has identified the peer.
 	Authenticate func(context.Context, net.Conn) error
 	// Greet returns the Hello for an outgoing Raft connection, or an error to prevent the connection.
 	Greet func(targetID, targetAddress string) (Hello, error)
@@ -129,7 +131,7 @@ func (s *Stream) handleConn(pending *lobby.Guest) {
 	if !ok {
 		return
 	}
-	if !s.answer(conn, pending.Conn) {
+	if !s.receives(conn, pending.Conn) || !s.answer(conn, pending.Conn) {
 		_ = conn.Close()
 		return
 	}
@@ -148,7 +150,7 @@ func (s *Stream) handleConn(pending *lobby.Guest) {
 
 // answer replies to the requests on a connection, and reports whether it is admitted for Raft.
 func (s *Stream) answer(conn, raw net.Conn) bool {
-	for timeout, first := s.cfg.Timeout, true; ; timeout, first = s.cfg.Timeout+keptIdle, false {
+	for timeout := s.cfg.Timeout; ; timeout = s.cfg.Timeout + keptIdle {
 		_ = conn.SetDeadline(time.Now().Add(timeout))
 		var h Hello
 		p, err := readFrame(conn, &h)
@@ -157,13 +159,7 @@ func (s *Stream) answer(conn, raw net.Conn) bool {
 			return false
 		}
 		reply := Reply{}
-		if first {
-			err = s.authenticate(raw, timeout)
-		}
-		if err == nil {
-			err = s.checkName(raw, h.SenderID)
-		}
-		if err != nil {
+		if err := s.checkName(raw, h.SenderID); err != nil {
 			reply.Refusal = err.Error()
 		} else {
 			reply = s.cfg.Admit(p, h)
@@ -186,6 +182,22 @@ func (s *Stream) authenticate(conn net.Conn, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(s.ctx, timeout)
 	defer cancel()
 	return s.cfg.Authenticate(ctx, conn)
+}
+
+// receives reports whether an incoming connection may send a handshake. Any other is told why not.
+func (s *Stream) receives(conn, raw net.Conn) bool {
+	err := s.authenticate(raw, s.cfg.Timeout)
+	if err == nil {
+		return true
+	}
+	if errors.Is(err, os.ErrPermission) && s.refusals.First(err.Error()) {
+		s.cfg.Logger.Warn("refusing connection", "addr", raw.RemoteAddr().String(), "error", err)
+	} else { // such as a port check, which has closed its end already
+		s.cfg.Logger.Debug("refusing connection", "addr", raw.RemoteAddr().String(), "error", err)
+	}
+	_ = conn.SetDeadline(time.Now().Add(s.cfg.Timeout))
+	_ = writeFrame(conn, purposeReply, Reply{Refusal: err.Error()}) // the peer may be gone
+	return false
 }
 
 // checkName returns an error if the peer's certificate names a different server than its handshake.
