@@ -43,12 +43,6 @@ type JobSpec struct {
 	Origin *Origin `json:"-"` // nil: unknown; read it with From. It is stored from feature level 4
 }
 
-// BelongsTo reports whether the job is of the account with this UID and name. Either alone may have been given to another
-// user since the submission.
-func (s *JobSpec) BelongsTo(uid uint32, user string) bool {
-	return uid == s.UID && (user == s.User || UserNameStem(user) == UserNameStem(s.User))
-}
-
 // DelegatedUID, as the UID of a submission, asks to submit the job for the user that User names. It requires the admin
 // role. The controller replaces it with that user's UID, or with 65534 if the user has no account there.
 const DelegatedUID = 1<<32 - 1

@@ -7,12 +7,11 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
-	"github.com/rowelhq/rowel/core/internal/owner"
 )
 
 const (
 	ownersLife = 5 * time.Second // for which the result of jobOwners is reused
-	nobodyID   = owner.Nobody
+	nobodyID   = core.NobodyUID
 )
 
 // names is what the server needs of a nameservice.Resolver.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
-	"github.com/rowelhq/rowel/core/internal/owner"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -26,12 +25,12 @@ func (v access) owns(job *core.Job) bool {
 
 // isOwner reports whether the caller has the job's account.
 func (v access) isOwner(job *core.JobSpec) bool {
-	return v.UID != noID && owner.Is(job, v.UID, v.User, v.rules.Spec().UserAliases)
+	return v.UID != noID && job.BelongsTo(v.UID, v.User, v.rules.Spec().UserAliases)
 }
 
 // hasSubmitted is isOwner for the history's secrets, for which a shared UID is not enough.
 func (v access) hasSubmitted(job *core.Job) bool {
-	return v.UID != noID && owner.IsByName(job.Spec, v.UID, v.User, v.rules.Spec().UserAliases)
+	return v.UID != noID && v.UID == job.Spec.UID && job.Spec.IsUser(v.User, v.rules.Spec().UserAliases)
 }
 
 // readsScript reports whether the caller may read a job's script, and with it the command lines of the job and its steps.

@@ -11,7 +11,6 @@ import (
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/feature"
-	"github.com/rowelhq/rowel/core/internal/owner"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
@@ -107,7 +106,7 @@ func (s *Server) jobOwner(claim rpc.NodeCaller) (identity, error) {
 		}
 		// A job is named after its UID if that has no account on the controller.
 		isUnnamed := claim.User == "" || spec.User == decimal(spec.UID)
-		if isUnnamed || owner.IsByName(spec, claim.UID, claim.User, aliases) || s.isSpellingOf(claim.User, spec.User) {
+		if isUnnamed || spec.IsUser(claim.User, aliases) || s.isSpellingOf(claim.User, spec.User) {
 			return identity{User: spec.User, UID: spec.UID, GID: spec.GID, Role: view.Rules().RoleOf(spec.User), RoleFromSpec: true}, nil
 		}
 		renamed = true

@@ -74,7 +74,7 @@ func (m *model) controlRef(s core.JobSelection, by string, ref core.JobRef, v ve
 }
 
 func allowed(s core.JobSelection, by string, e *modelElement) bool {
-	return s.Owner == nil || (*s.Owner == e.spec.UID && by == e.spec.User)
+	return s.Owner == nil || (*s.Owner == e.spec.UID && (e.spec.UID == 0 || by == e.spec.User))
 }
 
 func filtered(s core.JobSelection, e *modelElement) bool {

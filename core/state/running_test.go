@@ -100,5 +100,8 @@ func TestUserWithAReusedUIDControlsNoJobOfTheFormerUser(t *testing.T) {
 		}
 		want(t, "another name", hold("bob"), refusal)
 		want(t, "another spelling", hold("Ann@ad.example.org"), "")
+		r.specify(func(s *core.ClusterSpec) { s.UserAliases = map[string]string{"ann": "anna"} })
+		want(t, "a new name", hold("anna"), "")
+		want(t, "another name, beside an alias", hold("bob"), refusal)
 	}
 }

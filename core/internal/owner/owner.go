@@ -1,22 +1,18 @@
-// Package owner decides whether an account is the one that submitted a job. The API, the leader, the nodes and the mail
-// all ask it.
+// Package owner checks that a job's UID and name still belong to the account that submitted it. The API, the leader,
+// the nodes and the mail all ask it.
 //
-// A deleted user's UID or name may be given to the next one, so an account must have both. The package looks nothing
-// up itself.
+// A deleted user's UID or name may be given to the next one, so an account must have both: see core.JobSpec.BelongsTo.
+// The package looks nothing up itself.
 package owner
 
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
 )
-
-// Nobody is the UID of the jobs whose users have no account, such as those of Kubernetes.
-const Nobody = 65534
 
 // ReasonChanged marks a node's report of a ChangedError. The leader then holds the job.
 const ReasonChanged core.Reason = "OwnerChanged"
@@ -51,26 +47,6 @@ func (a Aliases) Others(name string) (others []string) {
 	return others
 }
 
-// Is reports whether the account with a UID and a name is the job's. The UID alone decides where many names share it,
-// or where the job has no name to compare.
-func Is(job *core.JobSpec, uid uint32, name string, aliases Aliases) bool {
-	return uid == job.UID && (!hasOwnName(job) || IsByName(job, uid, name, aliases))
-}
-
-// IsByName is Is without those exceptions.
-func IsByName(job *core.JobSpec, uid uint32, name string, aliases Aliases) bool {
-	if uid != job.UID {
-		return false
-	}
-	isSpelling := func(other string) bool { return core.UserNameStem(other) == core.UserNameStem(name) }
-	return job.BelongsTo(uid, name) || slices.ContainsFunc(aliases.Others(job.User), isSpelling)
-}
-
-func hasOwnName(job *core.JobSpec) bool {
-	isShared := job.UID == 0 || job.UID == Nobody
-	return !isShared && job.User != strconv.FormatUint(uint64(job.UID), 10)
-}
-
 // Accounts is the part of a nameservice.Resolver that this package needs.
 type Accounts interface {
 	User(name string) (nameservice.User, error)
@@ -95,7 +71,7 @@ func (e *ChangedError) Error() string {
 // Check returns a *ChangedError if a machine's accounts contradict a job. An account that is merely missing does not:
 // that may be an outage. Any other error is that of a lookup, and leaves the question open.
 func Check(job *core.JobSpec, aliases Aliases, accounts Accounts) error {
-	if !hasOwnName(job) {
+	if !job.HasOwnUser() {
 		return nil
 	}
 	holder, err := accounts.UserByID(job.UID)
@@ -104,7 +80,7 @@ func Check(job *core.JobSpec, aliases Aliases, accounts Accounts) error {
 		return CheckName(job, accounts)
 	case err != nil:
 		return err
-	case Is(job, holder.UID, holder.Name, aliases):
+	case job.BelongsTo(holder.UID, holder.Name, aliases):
 		return nil
 	}
 	named, err := accounts.User(job.User)
@@ -119,7 +95,7 @@ func Check(job *core.JobSpec, aliases Aliases, accounts Accounts) error {
 
 // CheckName returns a *ChangedError if a job's name is known to have another UID now, and otherwise nil.
 func CheckName(job *core.JobSpec, accounts Accounts) error {
-	if !hasOwnName(job) {
+	if !job.HasOwnUser() {
 		return nil
 	}
 	if named, err := accounts.User(job.User); err == nil && named.UID != job.UID {

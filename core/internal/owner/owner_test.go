@@ -47,7 +47,7 @@ func TestCheckFindsOnlyAccountsThatContradictAJob(t *testing.T) {
 		"an alias of the old":     {job: ann, accounts: passwd{bob}, aliases: Aliases{"ann": "bob"}},
 		"an alias of the new":     {job: ann, accounts: passwd{bob}, aliases: Aliases{"Bob@ad.test": "ann"}},
 		"no name at submission":   {job: nameservice.User{Name: "1001", UID: 1001}, accounts: passwd{bob}},
-		"a tenant without UID":    {job: nameservice.User{Name: "ann", UID: Nobody}, accounts: passwd{ann}},
+		"a tenant without UID":    {job: nameservice.User{Name: "ann", UID: core.NobodyUID}, accounts: passwd{ann}},
 		"a reused UID":            {job: ann, accounts: passwd{bob}, want: "UID 1001 is now bob, not ann"},
 		"the alias of a third":    {job: ann, accounts: passwd{bob}, aliases: Aliases{"ann": "cy"}, want: "is now bob"},
 		"a reused name":           {job: ann, accounts: passwd{newAnn}, want: "user ann now has UID 1002, not 1001"},

@@ -54,7 +54,7 @@ type Request struct {
 
 // IsOwner reports whether a job is of the user who logs in. The other operations concern a job that OpList has returned.
 func (r Request) IsOwner(job *core.JobSpec, aliases owner.Aliases) bool {
-	return owner.Is(job, r.UID, cmp.Or(r.User, job.User), aliases)
+	return job.BelongsTo(r.UID, cmp.Or(r.User, job.User), aliases)
 }
 
 // Reply answers a Request.

@@ -21,7 +21,7 @@ func ValidateSelection(s *core.JobSelection, by string) error {
 
 // Owns reports whether the requesting user may change a record.
 func Owns(rules *cluster.Rules, level uint32, s *core.JobSelection, by string, job *core.Job) bool {
-	if s.Owner == nil || job.Spec.BelongsTo(*s.Owner, by) {
+	if s.Owner == nil || job.Spec.BelongsTo(*s.Owner, by, rules.Spec().UserAliases) {
 		return true
 	}
 	return (level < feature.OwnerNames && *s.Owner == job.Spec.UID) || rules.Coordinates(by, job.Spec.Account)
