@@ -239,9 +239,7 @@ func expandArrays(jobs []*core.Job) []*core.Job {
 			all = append(all, j)
 		}
 		for index := range j.ArrayPending.All() {
-			element := *j
-			element.ArrayPending, element.ArrayIndex = core.IndexSet{}, index
-			all = append(all, &element)
+			all = append(all, new(j.Element(index)))
 		}
 	}
 	return all

@@ -146,9 +146,7 @@ func pendingElements(array *core.Job, indexes core.IndexSet, separate bool) (rec
 		return []*core.Job{&record}
 	}
 	for index := range indexes.All() {
-		record := *array
-		record.ArrayPending, record.ArrayIndex = core.IndexSet{}, index
-		records = append(records, &record)
+		records = append(records, new(array.Element(index)))
 	}
 	return records
 }

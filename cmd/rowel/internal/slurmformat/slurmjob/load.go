@@ -104,7 +104,7 @@ func Fetch(ctx context.Context, from *client.Client, refs []core.JobRef) (record
 		}
 		for _, record := range some {
 			if ref.Index != nil && record.ArrayMaster() { // the element has no record of its own yet
-				record.ArrayPending, record.ArrayIndex = core.IndexSet{}, *ref.Index
+				*record = record.Element(*ref.Index)
 			}
 		}
 		records, unknown = append(records, some...), unknown || err != nil

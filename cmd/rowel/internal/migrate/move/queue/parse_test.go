@@ -84,7 +84,7 @@ func TestSlurmsPresentValuesWin(t *testing.T) {
 		t.Error(diff)
 	}
 	if p := a.Parts[0].Payload; !slices.Equal(p.Argv, []string{"one"}) || !slices.Contains(p.Environment, "SLURM_UMASK=0077") {
-		t.Errorf("%q", p)
+		t.Errorf("%+v", p)
 	}
 }
 
