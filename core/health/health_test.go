@@ -165,6 +165,20 @@ func TestNodesThatGoDownTogetherShareOneCommand(t *testing.T) {
 	}, nodes...)
 }
 
+func TestVeryManyNodesGoDownInSeveralCommands(t *testing.T) {
+	var nodes []string
+	for i := range 1510 {
+		nodes = append(nodes, fmt.Sprintf("n%d", i))
+	}
+	bubble(t, func(t *testing.T, w *world) {
+		w.run()
+		time.Sleep(5 * time.Minute)
+		if w.proposed() != 2 || len(w.marks[0].Marks) != 1500 || len(w.marks[1].Marks) != 10 {
+			t.Fatalf("%d commands, want a full one and one with 10 marks", w.proposed())
+		}
+	}, nodes...)
+}
+
 func TestLeaderSuspectsItselfBeforeItMarksNodesDown(t *testing.T) {
 	for name, test := range map[string]struct {
 		heard       []string

@@ -15,7 +15,7 @@ func elementStanding(r *replica, array core.JobID, index uint32) string {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	if records[0].Awaits != nil && isReady(records[0], index) {
+	if records[0].Awaits.HasReady() && isReady(records[0], index) {
 		return "free"
 	}
 	return standing(r, records[0].ID)

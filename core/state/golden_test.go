@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
@@ -150,5 +151,25 @@ func busyAtLevel10(t *testing.T) *replica {
 		{Spec: job(func(s *core.JobSpec) { s.Account = "again" }), Payload: payload},
 	}})
 	want(t, "payload", r.View().Payload(r.View().NextJob()-1), &payload)
+
+	// Elements that share a record, the answers of their counterparts, and a backlog.
+	submit := func(key string, terms *core.Terms, array string, n int) core.JobID {
+		spec := job(func(s *core.JobSpec) {
+			s.Account, s.Terms = "again", terms
+			if array != "" {
+				s.Array = &core.ArraySpec{Indices: indicesIn(t, array)}
+			}
+		})
+		jobs := slices.Repeat([]core.Submission{{Spec: spec, Payload: payload}}, n)
+		return one[core.Submitted](r, core.SubmitJobs{RequestKey: key, Jobs: jobs}).Jobs[0]
+	}
+	first := submit("first", nil, "0-299", 1)
+	submit("counterparts", awaiting(core.AfterCorr, first), "0-309", 1)
+	r.complete(cancelOf(elementsOf(first, 300, 2)))
+	popular := submit("popular", nil, "", 1)
+	submit("dependents", awaiting(core.AfterAny, popular), "", 40)
+	r.budget = smallBudget
+	r.apply(cancelOf(selected(popular)))
+	want(t, "backlog", r.View().Backlog(), 1)
 	return r
 }

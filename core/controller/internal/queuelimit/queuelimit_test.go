@@ -149,3 +149,25 @@ func TestOneUserCannotFillTheQueueForOthers(t *testing.T) {
 		})
 	}
 }
+
+func TestElementsGetNoRecordsOfTheirOwnWhileMemoryIsShort(t *testing.T) {
+	memory := new(string)
+	l := limiter(config.Jobs{}, memory)
+	expect(t, l, submit(t, "a", "1-1000"), "")
+	elements := func(text string) core.JobSelection {
+		array, err := core.ParseArray(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return core.JobSelection{Refs: []core.JobRef{{ID: 1}}, Elements: array.Indices}
+	}
+	hold := func(s core.JobSelection) core.Command {
+		return core.HoldJobs{JobSelection: s, Hold: core.HeldByUser, By: "ann"}
+	}
+	*memory = "memory is short"
+	expect(t, l, hold(elements("1-500")), "gives 500 array elements records of their own")
+	expect(t, l, hold(elements("1-1000")), "")
+	expect(t, l, core.CancelJobs{JobSelection: elements("1-500"), By: "ann"}, "")
+	*memory = ""
+	expect(t, l, hold(elements("501-900")), "")
+}
