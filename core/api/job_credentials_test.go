@@ -43,7 +43,8 @@ func TestSubmissionRecordsItsUsersGroupsOrWaits(t *testing.T) {
 		job := jobWith()
 		job.Payload.Groups = []uint32{forged}
 		answer, err := ask(asAlice, jobService{f.server}.Submit, submitting(job))
-		if coded(t, name, err, c.code); err == nil {
+		coded(t, name, err, c.code)
+		if err == nil {
 			sameList(t, name, f.view().Payload(core.JobID(answer.GetIds()[0])).Groups, c.want...)
 		}
 	}

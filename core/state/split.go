@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
@@ -73,8 +74,8 @@ func (v *View) elementSets(refs []core.JobRef) map[core.JobID]core.IndexSet {
 		}
 	}
 	sets := map[core.JobID]core.IndexSet{}
-	for id, indices := range named {
-		if len(indices) >= db.MinPart {
+	for _, id := range slices.Sorted(maps.Keys(named)) {
+		if indices := named[id]; len(indices) >= db.MinPart {
 			sets[id] = core.FoldIndices(indices)
 		}
 	}

@@ -122,7 +122,7 @@ func writeList(t *testing.T, path string, lines ...string) {
 
 // neverStored matches the functions whose arguments and errors cannot end up in the state: those that stop the
 // replica, name a table or an index, or only search a string.
-var neverStored = regexp.MustCompile(`/state/internal/db\.(Must|NewDB|Tx\)\.Fail)$|/core/wire\.DecodeCommand$|` +
+var neverStored = regexp.MustCompile(`/state/internal/db\.(Must|NewDB|Tx\)\.Fail)$|/core/wire\.(En|De)codeCommand$|` +
 	`^\(\*github\.com/hashicorp/go-memdb\.|^strings\.(Has|Contains|Index|LastIndex|Count|Cut|Trim|Split|Fields|EqualFold)`)
 
 // schemaName matches the constant expressions, followed by their types, that name a table or an index of the state.

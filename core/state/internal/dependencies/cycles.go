@@ -1,6 +1,7 @@
 package dependencies
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
@@ -41,8 +42,8 @@ func (r *Resolver) AncestorsOf(list []core.Dependency, most int) *Ancestors {
 			}
 		}
 	}
-	for _, indices := range found.elements {
-		slices.Sort(indices)
+	for _, id := range slices.Sorted(maps.Keys(found.elements)) {
+		slices.Sort(found.elements[id])
 	}
 	return found
 }
