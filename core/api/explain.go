@@ -32,6 +32,9 @@ func (s jobService) explain(ctx context.Context, _ identity, q *wire.ExplainRequ
 	}
 	for _, job := range jobs {
 		if job.State == core.JobPending {
+			if index := wire.ToJobRef(q.GetRef()).Index; index != nil && job.ArrayMaster() && job.Awaits != nil {
+				job = new(job.Element(*index)) // with aftercorr, each has its own answer
+			}
 			explanation := s.server.config.Forecast.Explain(job)
 			answer := wire.FromExplanation(&explanation)
 			answer.Job = access.fullRecord(explanation.Job)

@@ -65,6 +65,37 @@ func TestElementsThatAreCancelledTogetherShareARecord(t *testing.T) {
 	checkInvariants(t, r.View())
 }
 
+func TestElementsThatShareARecordCanBeRequeued(t *testing.T) {
+	r := hurried(t)
+	id := r.submitArray(1000, nil)
+	r.complete(cancelOf(elementsOf(id, 400, 2)))
+	requeue := func(s core.JobSelection) core.Command {
+		return core.RequeueJobs{JobSelection: s, By: "ann", Finished: true}
+	}
+	r.complete(cancelOf(selected(id)))
+	want(t, "records to add", r.View().RecordsAdded(requeue(selected(id))), 200)
+	want(t, "one", r.complete(requeue(these(element(id, 6)))), core.Controlled{Errors: []error{nil}, Changed: 1})
+	want(t, "its standing", elementStanding(r, id, 6), "free")
+	checkInvariants(t, r.View())
+	r.complete(cancelOf(selected(id)))
+	want(t, "all", r.complete(requeue(selected(id))), core.Controlled{Errors: []error{nil}, Changed: 200})
+	want(t, "pending", r.View().Counts().Of(core.JobPending), 200)
+	checkInvariants(t, r.View())
+}
+
+func TestManyElementsWithAnInvalidDependencyAreKilledAtOnce(t *testing.T) {
+	r := hurried(t)
+	first := r.submitArray(400, nil)
+	terms := awaiting(core.AfterCorr, first)
+	terms.EndIfInvalid = true
+	next := r.submitArray(400, terms)
+	cleanUp := r.submit(job(after(dependency(core.AfterNotOK, element(next, 1)))))[0]
+	r.complete(cancelOf(elementsOf(first, 200, 1)))
+	want(t, "records", arrayOf(r, next), []string{"2_[200-399] PENDING", "2_[0-199] CANCELLED"})
+	want(t, "what the clean-up awaits", r.View().Job(cleanUp).Awaits, nil)
+	checkInvariants(t, r.View())
+}
+
 func TestEndOfAnElementWritesNoDependentWhoseAnswerStays(t *testing.T) {
 	r := hurried(t)
 	id := r.submitArray(3, nil)

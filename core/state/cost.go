@@ -128,6 +128,22 @@ func (v *View) RecordsAdded(command core.Command) int {
 		return queue.RecordsAdded(&c.JobSelection, true, v.Job)
 	case core.HoldJobs, core.ReleaseJobs, core.UpdateJobs:
 		return queue.RecordsAdded(new(c.(interface{ Selection() core.JobSelection }).Selection()), false, v.Job)
+	case core.RequeueJobs:
+		return v.elementsInParts(c.Refs)
 	}
 	return 0
+}
+
+// elementsInParts returns how many of the elements that references name may share a record with other cancelled ones.
+func (v *View) elementsInParts(refs []core.JobRef) (n int) {
+	for _, ref := range refs {
+		for part := range v.state.Tables.Jobs.PartsOf(ref.ID) {
+			if ref.Index != nil {
+				n++
+				break
+			}
+			n += int(part.ArrayPending.Len())
+		}
+	}
+	return n
 }

@@ -107,7 +107,7 @@ func (l *Limiter) checkRecords(command core.Command) error {
 	}
 	if shortage := l.memory(); shortage != "" {
 		return core.Refuse(core.Exhausted, core.CodeQueueFull, fmt.Sprintf(
-			"the request gives %d array elements records of their own, which a change of the whole array does not; %s", n, shortage))
+			"the request gives %d array elements records of their own; %s", n, shortage))
 	}
 	return nil
 }

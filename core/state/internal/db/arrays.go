@@ -35,8 +35,15 @@ func (tx *Tx) TakeElements(master core.JobID, indices core.IndexSet) (elements [
 // IndicesPerRead is how many indices an operation on sets passes in the time of reading a record.
 const IndicesPerRead = 8
 
-// MinPart is the least number of elements in a part. That bounds the parts which a search for an element reads.
+// MinPart is the least number of elements with which a part of the largest array begins. That bounds the parts which a
+// search for an element reads.
 const MinPart = 128
+
+// MayBePart reports whether some elements of an array's record are at least that share of the array.
+func MayBePart(master *core.Job, indices core.IndexSet) bool {
+	n, size := uint64(indices.Len()), uint64(master.Spec.Array.Indices.Len())
+	return n > 1 && n*core.MaxArrayElements >= size*MinPart
+}
 
 // IsPart reports whether a record stands for elements that were cancelled together while others stayed pending.
 func IsPart(job *core.Job) bool { return job.ArrayMaster() && job.ID != job.ArrayID }

@@ -43,15 +43,36 @@ func keepElementAnswers(job *core.Job, next *core.Awaits) {
 	}
 }
 
-// splitDoomed gives a few elements that can never start records of their own.
+// splitDoomed takes elements that can never start out of their array's record: a few, or all if they are to be ended.
 func (r *Resolver) splitDoomed(id core.JobID) {
 	job := r.Job(id)
 	if !r.undecided(id) || !job.ArrayMaster() || job.Awaits.Doomed.Empty() {
 		return
 	}
+	if job.Spec.On().EndIfInvalid {
+		r.endDoomed(job)
+		return
+	}
 	doomed, jobs := int(job.Awaits.Doomed.Len()), r.Tables.Jobs
 	if int(jobs.Array(id).Unstarted)+doomed <= maxDoomedOfArray && jobs.UnstartedElements(job.Spec.UID)+doomed <= maxDoomedOfUser {
 		r.TakeElements(id, job.Awaits.Doomed)
+	}
+}
+
+// endDoomed cancels the elements of an array's record that can never start.
+func (r *Resolver) endDoomed(job *core.Job) {
+	isOther := func(a core.Awaited) bool { return !isAfterCorr(a) }
+	doomed, list := job.Awaits.Doomed, job.Awaits.List
+	switch {
+	case job.Spec.On().AnyOf && slices.ContainsFunc(list, isOther): // that one may still be met
+	case db.MayBePart(job, doomed):
+		lost := slices.DeleteFunc(slices.Clone(list), isOther)
+		for i := range lost {
+			lost[i].Passed = core.IndexSet{}
+		}
+		r.setAwaits(r.TakePart(job.ID, doomed), &core.Awaits{List: lost, Never: true})
+	default:
+		r.TakeElements(job.ID, doomed)
 	}
 }
 

@@ -29,7 +29,8 @@ func (q *Queue) Requeue(c core.RequeueJobs) (core.Controlled, error) {
 		begin: func(_ core.JobRef, first *core.Job, active bool) {
 			finished = c.Finished && (*q.Rules.JobRules(first.Spec.Partition).RequeueFinishedElements || !active)
 		},
-		whole: always,
+		whole:   always,
+		revives: true,
 		refuse: func(job *core.Job) error {
 			if job.Spec.On().HetOffset > 0 && len(c.Refs) > 0 { // it follows its leader
 				return refusePart(job)

@@ -70,6 +70,31 @@ func (t *traversal) visitTogether(master *core.Job, indices core.IndexSet) (isDo
 	return true, nil
 }
 
+// visitPart does it to those elements of a part that a reference names. Each leaves the part for a record of its own.
+func (t *traversal) visitPart(ref core.JobRef, part *core.Job) error {
+	indices := part.ArrayPending
+	if ref.Index != nil {
+		indices = core.FoldIndices([]uint32{*ref.Index})
+	}
+	isFirst := true
+	for index := range indices.All() {
+		if !isFirst {
+			t.at.Key = db.PlaceInArray(part)
+			if t.stops() {
+				break
+			}
+		}
+		isFirst = false
+		if err := t.check(new(part.Element(index))); err != nil {
+			return err
+		}
+		t.Spend(db.RecordCost * db.Ranges(part) / db.CopiedRangesPerRecord)
+		t.at.Accepted = true
+		t.apply(t.TakeElement(part.ID, index))
+	}
+	return nil
+}
+
 // recordsFor returns how many records a command about some elements adds to those of an array's pending record.
 func recordsFor(master *core.Job, elements core.IndexSet, ends bool) int {
 	switch n := elements.Intersect(master.ArrayPending).Len(); {

@@ -22,6 +22,8 @@ type control struct {
 	whole func(*core.Job) bool
 	// ends says that change ends a pending record, so that many elements can share one.
 	ends bool
+	// revives says that change makes a finished record pending, so that each element of a part needs its own.
+	revives bool
 }
 
 // traversal takes one command through the records of its selection, as far as the entry has room.
@@ -159,6 +161,9 @@ func (t *traversal) visitRef(ref core.JobRef) (refusal error) {
 		} else if err := t.visitRecord(ref, job); err != nil && refusal == nil {
 			refusal, t.at.Refused = err, job.ID
 		}
+		if t.done.Next != nil { // within a part
+			return nil
+		}
 	}
 	if t.at.Accepted {
 		return nil
@@ -216,6 +221,9 @@ func (t *traversal) visitRecord(ref core.JobRef, job *core.Job) error {
 	t.Spend(db.ReadCost)
 	if !t.passes(job) {
 		return nil
+	}
+	if t.revives && db.IsPart(job) {
+		return t.visitPart(ref, job)
 	}
 	if err := t.check(job); err != nil {
 		return err

@@ -111,8 +111,23 @@ func filterValues(c *cli.Context, name string) ([]string, error) {
 	return values, nil
 }
 
-// controlBatch bounds the references in one request.
+// controlBatch bounds the references in one request, apart from those to the elements of its last array.
 const controlBatch = 10_000
+
+// batchesOf divides references among requests, of which it returns at least one. It keeps the elements of an array
+// together, because those of one request can share a record.
+func batchesOf(refs []core.JobRef) (batches [][]core.JobRef) {
+	for {
+		n := min(len(refs), controlBatch)
+		for n < min(len(refs), controlBatch+core.MaxArrayElements) && refs[n].ID == refs[n-1].ID {
+			n++
+		}
+		batches, refs = append(batches, refs[:n]), refs[n:]
+		if len(refs) == 0 {
+			return batches
+		}
+	}
+}
 
 // controlCommand returns a command that applies an operation to the selected jobs and prints the results.
 func controlCommand(
@@ -155,11 +170,7 @@ func inBatches(
 	ctx context.Context, client *api.Client, jobs core.JobSelection,
 	do func(context.Context, *api.Client, core.JobSelection) (core.Controlled, error),
 ) (done core.Controlled, _ error) {
-	batches := slices.Collect(slices.Chunk(jobs.Refs, controlBatch))
-	if len(batches) == 0 {
-		batches = [][]core.JobRef{nil}
-	}
-	for _, batch := range batches {
+	for _, batch := range batchesOf(jobs.Refs) {
 		some, err := do(ctx, client, core.JobSelection{Refs: batch, Filter: jobs.Filter})
 		if err != nil {
 			return done, err
