@@ -126,7 +126,9 @@ func (s *Server) controlQueue(ctx context.Context, id identity, m *wire.JobSelec
 
 // proposeInParts proposes as many commands as the selection needs for each to be quick to apply, and merges their results.
 func (s *Server) proposeInParts(ctx context.Context, jobs core.JobSelection, command controlFunc) (done core.Controlled, _ error) {
-	parts, places := s.config.View().Split(jobs)
+	view := s.config.View()
+	defer s.selections.open(view.MaySelect(jobs, callerOf(ctx).User))()
+	parts, places := view.Split(jobs)
 	var refused []error
 	isFirst := true
 	for _, part := range parts {

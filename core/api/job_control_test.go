@@ -94,6 +94,22 @@ func TestHoldIsAnOperatorsOnlyIfAnOperatorWantsThat(t *testing.T) {
 	}
 }
 
+func TestJobsOfARequestAreWithheldUntilItIsDone(t *testing.T) {
+	f := newFixture(t)
+	named, unnamed := f.job(f.pending()), f.job(f.pending())
+	foreign := f.job(f.pending(func(s *core.JobSpec) { s.User, s.UID = "other", 4242 }))
+	var withheld []bool
+	f.refuse = func(core.Command) error {
+		withheld = []bool{f.server.Withholds(named), f.server.Withholds(unnamed), f.server.Withholds(foreign)}
+		return nil
+	}
+	valueOf(ask(asAlice, jobService{f.server}.Hold, &wire.HoldRequest{Jobs: refsTo(named.ID, foreign.ID)}))
+	sameList(t, "meanwhile", withheld, true, false, false)
+	if f.server.Withholds(named) {
+		t.Error("the job is withheld afterwards")
+	}
+}
+
 func TestFailureAfterTheFirstPartLeavesTheOutcomeUnknown(t *testing.T) {
 	f := newFixture(t)
 	f.queue(slices.Repeat([]core.Submission{jobWith()}, core.MaxSubmissions)...)

@@ -212,6 +212,7 @@ type Server struct {
 	userLimits  ratelimit.Limits // of each user and agent; tests lower them
 	owners      ownerIndex
 	faultyJobs  faultyjobs.Index
+	selections  openSelections
 	spellings   atomic.Pointer[spelling.Names] // see userNames
 
 	duplicateUsers sync.Map // for a user block that has no effect, the name of the block that has; see WatchUserNames

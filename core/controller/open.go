@@ -169,6 +169,7 @@ func (c *Controller) openComponents(context.Context) error {
 		MaxJobs: c.config.Scheduler.MaxJobsPerCycle, Agents: c.dispatch, Loads: c.health, WatchStranded: true,
 		Loading: policies{registry: c.registry}, Gates: policies{registry: c.registry}, ClusterClock: c.member,
 		TimeZone: inputfile.LocalZoneRule(), Pauses: newPausedNodes(c.health),
+		Withholds: func(job *core.Job) bool { return c.api.Withholds(job) },
 	}, view, c.proposer(), policies{c.registry, &c.observers}, &c.fallback, c.clocks.cluster.Now, c.log.Named("scheduler"))
 	limiter := queuelimit.New(c.proposer(), c.config.Jobs, view, c.memoryWarning)
 	fleet := api.FleetConfig{

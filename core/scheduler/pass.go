@@ -126,7 +126,8 @@ func (s *Scheduler) runPass(ctx context.Context, p *pipeline, r pass) (Outcome, 
 	err = errors.Join(err, s.filterAndCommit(ctx, p, r, plan, &out))
 	if err == nil && ctx.Err() == nil {
 		p.setAnswered(out.Policy != "" && !out.FellBack)
-		if p.gates.Unfinished {
+		isPostponed := p.hasWithheld || (out.Refused > 0 && r.view.Backlog() > 0) // the same input may start them later
+		if p.gates.Unfinished || isPostponed {
 			p.answered = nil
 		}
 	}
@@ -186,6 +187,7 @@ func (s *Scheduler) filterAndCommit(ctx context.Context, p *pipeline, r pass, pl
 	began := s.clock()
 	plan.Starts = s.absent.deferStarts(q, r.view, plan.Starts, began)
 	plan.Starts = s.dropAvoided(q, r.view, plan.Starts)
+	p.hasWithheld = s.dropWithheld(q, r.view, &plan)
 	keepWholeJobs(r.view, &plan)
 	if out.Policy != "" && !out.FellBack {
 		s.checkClaims(ctx, p, r.view, &plan)

@@ -22,6 +22,8 @@ const backlogInterval = 50 * time.Millisecond
 
 // pipeline is the stages of one policy, with the caches that make its next cycle cheap.
 type pipeline struct {
+	hasWithheld bool // its last plan had a job of Config.Withholds
+
 	queue      eligible.Queue
 	window     window.Window
 	gates      gate.Stage

@@ -143,6 +143,10 @@ type Config struct {
 	// SkipReasons is for simulations that only call Cycle: no pending reason or expected start is proposed or
 	// published. The same jobs start.
 	SkipReasons bool
+
+	// Withholds reports whether a job must not start now, because a request that takes several log entries is about it.
+	// It must not block. nil: there are no such requests.
+	Withholds func(*core.Job) bool
 }
 
 func (c Config) withDefaults() Config {

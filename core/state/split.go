@@ -59,6 +59,20 @@ func (v *View) Split(s core.JobSelection) (parts []core.JobSelection, places []i
 	return parts, places
 }
 
+// MaySelect returns a test for the records that a user's command may change, also those of later views. A reference to
+// an element or a component stands for its whole job. Any goroutine may call the test.
+func (v *View) MaySelect(s core.JobSelection, by string) func(*core.Job) bool {
+	named := map[core.JobID]bool{}
+	for _, ref := range s.Refs {
+		named[ref.ID] = true
+	}
+	rules, level, passes := v.state.Rules, v.state.Level, queue.Matcher(&s.Filter)
+	return func(job *core.Job) bool {
+		isNamed := len(s.Refs) == 0 || named[job.ID] || named[job.WholeID()]
+		return isNamed && passes(job) && queue.Owns(rules, level, &s, by, job)
+	}
+}
+
 // elementSets returns the elements that references name in each array's pending record, if they are many.
 func (v *View) elementSets(refs []core.JobRef) map[core.JobID]core.IndexSet {
 	if v.Level() < feature.Backlog {

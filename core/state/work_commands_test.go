@@ -20,6 +20,11 @@ var selections = map[string]func(s *richSite) core.JobSelection{
 	"a split array":       func(s *richSite) core.JobSelection { return selected(s.split, s.follower) },
 	"a finished array":    func(s *richSite) core.JobSelection { return selected(s.finished) },
 	"every other element": func(s *richSite) core.JobSelection { return elementsOf(s.whole, s.elements, 2) },
+	"an array with a part": func(s *richSite) core.JobSelection {
+		s.complete(cancelOf(elementsOf(s.whole, s.elements, 2)))
+		s.complete(cancelOf(selected(s.whole)))
+		return selected(s.whole)
+	},
 	"a user's jobs": func(*richSite) core.JobSelection {
 		return core.JobSelection{Filter: core.JobFilter{Users: []string{"ann"}}}
 	},
