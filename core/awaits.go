@@ -46,7 +46,8 @@ func (j *Job) Element(index uint32) Job {
 	}
 	element.Awaits = &own
 	if j.Held == NotHeld && !own.HasReady() && !own.Never {
-		shown := Awaits{List: own.List, Never: !own.Doomed.Empty() && !j.Spec.On().AnyOf}
+		hasAlternative := j.Spec.On().AnyOf && slices.ContainsFunc(own.List, func(a Awaited) bool { return a.Kind != AfterCorr })
+		shown := Awaits{List: own.List, Never: !own.Doomed.Empty() && !hasAlternative}
 		element.Reason, element.Coded = shown.Why()
 		element.Message = element.Coded.String()
 	}
