@@ -68,7 +68,7 @@ func between(before, now *state.View) []news {
 		switch {
 		case job.Spec.On().MailOn == "":
 		case job.ArrayID == 0 || strings.Contains(job.Spec.On().MailOn, arrayTasks):
-			all = append(all, ofJob(before.Job(job.ID), job)...)
+			all = append(all, forEachElement(ofJob(before.Job(job.ID), job))...)
 		case !arrays[job.ArrayID]:
 			arrays[job.ArrayID] = true
 			all = append(all, ofArray(before, now, job)...)
@@ -120,6 +120,21 @@ func ofJob(was, job *core.Job) []news {
 		}
 		if how := endOf(job); wants(job, how, ended) {
 			all = append(all, news{event: how, job: job})
+		}
+	}
+	return all
+}
+
+// forEachElement repeats the news of a record for each of the elements that were cancelled together in it. That of an
+// array's own record stays one.
+func forEachElement(ofRecord []news) (all []news) {
+	for _, n := range ofRecord {
+		if !n.job.ArrayMaster() || n.job.ID == n.job.ArrayID {
+			all = append(all, n)
+			continue
+		}
+		for index := range n.job.ArrayPending.All() {
+			all = append(all, news{event: n.event, job: new(n.job.Element(index))})
 		}
 	}
 	return all

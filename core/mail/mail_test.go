@@ -162,6 +162,20 @@ func TestArrayIsOnePieceOfMailUnlessItsTasksAreAskedFor(t *testing.T) {
 	}
 }
 
+func TestTasksThatAreCancelledTogetherEachHaveTheirMail(t *testing.T) {
+	elements, err := core.ParseArray("0-299")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := newCluster(t)
+	id := c.submit("END,ARRAY_TASKS", func(s *core.JobSpec) { s.Array = elements })
+	some := core.JobSelection{Refs: []core.JobRef{{ID: id}}, Elements: elements.Indices.Between(0, 199)}
+	got := c.subjects(func() { c.apply(core.CancelJobs{JobSelection: some, By: "ann"}) })
+	if len(got) != 200 || !strings.HasPrefix(got[199], "Slurm Array Task Job_id=1_199 (2) Name=train Ended") {
+		t.Errorf("got %d subjects: %.200q", len(got), strings.Join(got, "\n"))
+	}
+}
+
 func TestMailTellsOfPartsOfTheTimeLimit(t *testing.T) {
 	c := newCluster(t)
 	c.start(c.submit("TIME_LIMIT_50,TIME_LIMIT_90", plain))
