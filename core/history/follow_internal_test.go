@@ -30,14 +30,20 @@ func cancelledJobs(t *testing.T, n int) *state.Store {
 	}
 	submit.RequestKey = fmt.Sprint(n)
 	store := state.New()
-	for i, command := range []core.Command{submit, cancel} {
+	apply := func(command core.Command) core.Result {
 		data, err := wire.EncodeCommand(command)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := store.Apply(uint64(i+1), time.Unix(1_800_000_000, 0), [][]byte{data}); err != nil {
+		results, err := store.Apply(store.View().Index()+1, time.Unix(1_800_000_000, 0), [][]byte{data})
+		if err != nil {
 			t.Fatal(err)
 		}
+		return results[0]
+	}
+	apply(submit)
+	for next := new(core.SelectionCursor); next != nil; next = apply(cancel).(core.Controlled).Next {
+		cancel.From = *next
 	}
 	return store
 }

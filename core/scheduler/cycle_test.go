@@ -101,12 +101,12 @@ func TestCycleSplitsALargePlanIntoSeveralCommands(t *testing.T) {
 		t.Fatalf("started %d elements, want 5000", out.Started)
 	}
 	for _, command := range c.commands {
-		if n := len(command.(core.ApplyPlan).Plan.Starts); n > 2048 {
+		if n := len(command.(core.ApplyPlan).Plan.Starts); n > 1024 {
 			t.Fatalf("one command holds %d starts", n)
 		}
 	}
-	if len(c.commands) != 3 {
-		t.Fatalf("%d commands, want 3", len(c.commands))
+	if len(c.commands) != 5 {
+		t.Fatalf("%d commands, want 5", len(c.commands))
 	}
 }
 

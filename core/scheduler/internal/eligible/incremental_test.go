@@ -339,7 +339,10 @@ func TestBuffersOfALongQueueAreReleasedOnceItHasDrained(t *testing.T) {
 	for id := range core.JobID(5000) {
 		selection.Refs = append(selection.Refs, core.JobRef{ID: id + 2})
 	}
-	s.Apply(core.CancelJobs{JobSelection: selection, By: "root"})
+	for next := new(core.SelectionCursor); next != nil; {
+		selection.From = *next
+		next = s.Apply(core.CancelJobs{JobSelection: selection, By: "root"}).(core.Controlled).Next
+	}
 	s.offers("1@n1")
 	sitetest.Equal(t, "is small", cap(s.Queue.records.list) < 100, true)
 }
