@@ -24,7 +24,7 @@ const (
 	attendInterval      = 3 * time.Second  // between two messages to a client
 	releaseInterval     = 10 * time.Second // between two orders to the host of an allocation
 	cancelTimeout       = 10 * time.Second
-	maxCancelled        = 1000 // jobs in one command
+	maxCancelled        = 250 // jobs in one command, for which an entry has room
 )
 
 // clients ends attached jobs whose client is gone. The timeout starts when this leader first sees a job, so it also

@@ -67,19 +67,21 @@ func TestElementsThatAreCancelledTogetherShareARecord(t *testing.T) {
 
 func TestElementsThatShareARecordCanBeRequeued(t *testing.T) {
 	r := hurried(t)
+	r.specify(func(s *core.ClusterSpec) { s.Jobs.RequeueFinishedElements = new(false) })
 	id := r.submitArray(1000, nil)
 	r.complete(cancelOf(elementsOf(id, 400, 2)))
 	requeue := func(s core.JobSelection) core.Command {
 		return core.RequeueJobs{JobSelection: s, By: "ann", Finished: true}
 	}
 	r.complete(cancelOf(selected(id)))
-	want(t, "records to add", r.View().RecordsAdded(requeue(selected(id))), 200)
+	want(t, "records to add", r.View().RecordsAdded(requeue(selected(id))), 1000)
 	want(t, "one", r.complete(requeue(these(element(id, 6)))), core.Controlled{Errors: []error{nil}, Changed: 1})
 	want(t, "its standing", elementStanding(r, id, 6), "free")
+	want(t, "one of the array's record", r.complete(requeue(these(element(id, 7)))).Changed, 1)
 	checkInvariants(t, r.View())
 	r.complete(cancelOf(selected(id)))
-	want(t, "all", r.complete(requeue(selected(id))), core.Controlled{Errors: []error{nil}, Changed: 200})
-	want(t, "pending", r.View().Counts().Of(core.JobPending), 200)
+	want(t, "all", r.complete(requeue(selected(id))), core.Controlled{Errors: []error{nil}, Changed: 1000})
+	want(t, "pending", r.View().Counts().Of(core.JobPending), 1000)
 	checkInvariants(t, r.View())
 }
 

@@ -116,7 +116,7 @@ func TestOutcomeOfAReferenceDoesNotDependOnItsParts(t *testing.T) {
 	r.complete(cancelOf(selected(id)))
 	want(t, "all are refused", codeOf(r.complete(holdOf(selected(id))).Errors[0]), "job_not_pending")
 	revived := r.complete(core.RequeueJobs{JobSelection: selected(id), By: "ann", Finished: true})
-	want(t, "requeued, although the array is active after the first part", revived.Changed, 99)
+	want(t, "requeued, although the array is active after the first part", revived.Changed, 100)
 }
 
 func TestManyJobsAreForgottenInParts(t *testing.T) {

@@ -129,21 +129,25 @@ func (v *View) RecordsAdded(command core.Command) int {
 	case core.HoldJobs, core.ReleaseJobs, core.UpdateJobs:
 		return queue.RecordsAdded(new(c.(interface{ Selection() core.JobSelection }).Selection()), false, v.Job)
 	case core.RequeueJobs:
-		return v.elementsInParts(c.Refs)
+		return v.endedTogether(c.Refs)
 	}
 	return 0
 }
 
-// elementsInParts returns how many of the elements that references name may share a record with other cancelled ones.
-func (v *View) elementsInParts(refs []core.JobRef) (n int) {
+// endedTogether returns how many of the elements that references name may share a finished record with others.
+func (v *View) endedTogether(refs []core.JobRef) (n int) {
 	for _, ref := range refs {
-		for part := range v.state.Tables.Jobs.PartsOf(ref.ID) {
-			if ref.Index != nil {
-				n++
-				break
-			}
-			n += int(part.ArrayPending.Len())
+		sharing := 0
+		if master := v.Job(ref.ID); master != nil && master.State.Terminal() {
+			sharing = int(master.ArrayPending.Len())
 		}
+		for part := range v.state.Tables.Jobs.PartsOf(ref.ID) {
+			sharing += int(part.ArrayPending.Len())
+		}
+		if ref.Index != nil {
+			sharing = min(sharing, 1)
+		}
+		n += sharing
 	}
 	return n
 }

@@ -48,7 +48,7 @@ func (m *model) keepOutcomes(old []elementName) []elementName {
 		return cmp.Or(x.endedAt.Compare(y.endedAt), cmp.Compare(x.record, y.record))
 	})
 	seen, kept := map[core.JobID]bool{}, map[core.JobID]bool{}
-	for _, name := range old {
+	for _, name := range slices.Backward(old) { // of several failures, the last stays
 		if seen[name.id] || !m.elements[name].showsFailure() {
 			continue
 		}
@@ -59,8 +59,12 @@ func (m *model) keepOutcomes(old []elementName) []elementName {
 			})
 		}
 		others := append(staying(false), staying(true)...)
-		at := slices.IndexFunc(others, func(n elementName) bool { return m.elements[n].showsFailure() || !m.elements[n].state.Terminal() })
-		if kept[m.elements[name].record] = at < 0 && len(others) > 0; at < 0 || m.elements[others[at]].showsFailure() {
+		if slices.ContainsFunc(others, func(n elementName) bool { return m.elements[n].showsFailure() }) {
+			continue
+		}
+		at := slices.IndexFunc(others, func(n elementName) bool { return !m.elements[n].state.Terminal() })
+		if at < 0 {
+			kept[m.elements[name].record] = len(others) > 0
 			continue
 		}
 		for _, n := range others {

@@ -79,7 +79,7 @@ func (q *Queue) refuseRevival(job *core.Job) error {
 		return core.Refuse(core.Conflict, "requeue_of_allocation", id, job.State)
 	case job.Spec.NoRequeue:
 		return core.Refuse(core.Conflict, "requeue_of_finished_forbidden", id, job.State)
-	case job.ArrayMaster():
+	case job.ArrayMaster(): // below feature.Backlog
 		return core.Refuse(core.Conflict, "requeue_of_unstarted", id, job.State)
 	case q.Payload(job.PayloadID()) == nil || q.Payload(job.PayloadID()).Discarded():
 		return core.Refuse(core.Conflict, "requeue_without_script", id, job.State)

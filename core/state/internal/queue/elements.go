@@ -70,27 +70,27 @@ func (t *traversal) visitTogether(master *core.Job, indices core.IndexSet) (isDo
 	return true, nil
 }
 
-// visitPart does it to those elements of a part that a reference names. Each leaves the part for a record of its own.
-func (t *traversal) visitPart(ref core.JobRef, part *core.Job) error {
-	indices := part.ArrayPending
+// visitEndedElements does it to those elements of a finished record that a reference names. Each gets a record of its own.
+func (t *traversal) visitEndedElements(ref core.JobRef, shared *core.Job) error {
+	indices := shared.ArrayPending
 	if ref.Index != nil {
 		indices = core.FoldIndices([]uint32{*ref.Index})
 	}
 	isFirst := true
 	for index := range indices.All() {
 		if !isFirst {
-			t.at.Key = db.PlaceInArray(part)
+			t.at.Key = db.PlaceInArray(shared)
 			if t.stops() {
 				break
 			}
 		}
 		isFirst = false
-		if err := t.check(new(part.Element(index))); err != nil {
+		if err := t.check(new(shared.Element(index))); err != nil {
 			return err
 		}
-		t.Spend(db.RecordCost * db.Ranges(part) / db.CopiedRangesPerRecord)
+		t.Spend(db.RecordCost * db.Ranges(shared) / db.CopiedRangesPerRecord)
 		t.at.Accepted = true
-		t.apply(t.TakeElement(part.ID, index))
+		t.apply(t.TakeElement(shared.ID, index))
 	}
 	return nil
 }

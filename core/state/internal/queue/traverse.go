@@ -22,7 +22,7 @@ type control struct {
 	whole func(*core.Job) bool
 	// ends says that change ends a pending record, so that many elements can share one.
 	ends bool
-	// revives says that change makes a finished record pending, so that each element of a part needs its own.
+	// revives says that change makes a finished record pending, so that each element of a shared one needs its own.
 	revives bool
 }
 
@@ -68,13 +68,18 @@ func (t *traversal) stops() bool {
 	return t.done.Next != nil
 }
 
-// pageSize is how many records of an index are read at a time. A change must not meet an open iteration.
-const pageSize = 256
+// How many records of an index are read at a time: few at first, because one may fill the entry. A change must not meet
+// an open iteration.
+const (
+	firstPageSize = 4
+	lastPageSize  = 256
+)
 
 // paged yields the records of an index from a place on. Below feature.Backlog it reads them all first.
 func (t *traversal) paged(from uint64, records func(uint64) iter.Seq[*core.Job], placeOf func(*core.Job) uint64) iter.Seq[*core.Job] {
 	return func(yield func(*core.Job) bool) {
-		for page, more := []*core.Job(nil), true; more; page = page[:0] {
+		pageSize := firstPageSize
+		for page, more := []*core.Job(nil), true; more; page, pageSize = page[:0], min(2*pageSize, lastPageSize) {
 			more = false
 			for job := range records(from) {
 				if len(page) == pageSize && t.Has(feature.Backlog) {
@@ -161,7 +166,7 @@ func (t *traversal) visitRef(ref core.JobRef) (refusal error) {
 		} else if err := t.visitRecord(ref, job); err != nil && refusal == nil {
 			refusal, t.at.Refused = err, job.ID
 		}
-		if t.done.Next != nil { // within a part
+		if t.done.Next != nil { // within a shared record
 			return nil
 		}
 	}
@@ -209,7 +214,7 @@ func (t *traversal) beginRef(ref core.JobRef, named *records) error {
 	if t.begin == nil {
 		return nil
 	}
-	if t.at.Key == 0 {
+	if t.at.Key == 0 && !t.at.Accepted {
 		t.at.Active = named.active
 	}
 	t.begin(ref, named.first, t.at.Active)
@@ -222,8 +227,8 @@ func (t *traversal) visitRecord(ref core.JobRef, job *core.Job) error {
 	if !t.passes(job) {
 		return nil
 	}
-	if t.revives && db.IsPart(job) {
-		return t.visitPart(ref, job)
+	if t.revives && job.ArrayMaster() && job.State.Terminal() && t.Has(feature.Backlog) {
+		return t.visitEndedElements(ref, job)
 	}
 	if err := t.check(job); err != nil {
 		return err
