@@ -54,7 +54,7 @@ func newReplica(t testing.TB) *replica {
 	return r
 }
 
-// endJobs has n more jobs submitted and cancelled on all replicas, as one entry each.
+// endJobs has n more jobs submitted and cancelled on all replicas.
 func endJobs(t testing.TB, n int, replicas ...*replica) {
 	t.Helper()
 	first := replicas[0].View()
@@ -64,7 +64,7 @@ func endJobs(t testing.TB, n int, replicas ...*replica) {
 		submit.Jobs = append(submit.Jobs, core.Submission{Spec: spec, Payload: core.Payload{Argv: []string{"true"}}})
 		end.Refs = append(end.Refs, core.JobRef{ID: first.NextJob() + core.JobID(i)})
 	}
-	for _, command := range []core.Command{submit, end} {
+	apply := func(command core.Command) (result core.Result) {
 		data, err := wire.EncodeCommand(command)
 		if err != nil {
 			t.Fatal(err)
@@ -73,12 +73,18 @@ func endJobs(t testing.TB, n int, replicas ...*replica) {
 		for _, r := range replicas {
 			results, err := r.Apply(index, time.Unix(1_800_000_000+int64(index), 0), [][]byte{data})
 			if err == nil {
-				err, _ = results[0].(error)
+				result = results[0]
+				err, _ = result.(error)
 			}
 			if err != nil {
 				t.Fatal(err)
 			}
 		}
+		return result
+	}
+	apply(submit)
+	for next := new(core.SelectionCursor); next != nil; next = apply(end).(core.Controlled).Next {
+		end.From = *next
 	}
 }
 
