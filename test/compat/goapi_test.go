@@ -20,8 +20,14 @@ import (
 
 const module = "github.com/rowelhq/rowel"
 
-// allowedChanges matches the changes that apidiff calls incompatible, but that are the purpose of the name.
-var allowedChanges = regexp.MustCompile(`^Rowel/(core/wire\.FeatureLevel|sdk/abi\.Minor): value changed`)
+// allowedChanges matches the changes that apidiff calls incompatible, but that are the purpose of the name, or have an
+// upgrade step in docs/upgrading.md.
+var allowedChanges = regexp.MustCompile(`^Rowel/(core/wire\.FeatureLevel|sdk/abi\.Minor): value changed|` +
+	`^Rowel/core\.Awaited: old is comparable, new is not`)
+
+// meantForImport matches the packages that docs/go-client.md lists, without the module's path.
+var meantForImport = regexp.MustCompile(
+	`^/(core|core/(api/client|cluster|wire|wire/wireconnect)|sdk|sdk/.*|plugins/luascript|kubernetes/api/v1alpha1)$`)
 
 func TestGoAPI(t *testing.T) {
 	t.Parallel()
@@ -95,7 +101,8 @@ func loadAPI(t *testing.T, tree string, patterns []string, platform ...string) *
 		if loaded.Name == "main" {
 			continue
 		}
-		pkg, isPublic := loaded.Types, !strings.Contains(loaded.PkgPath+"/", "/internal/")
+		pkg, isInternal := loaded.Types, strings.Contains(loaded.PkgPath+"/", "/internal/")
+		isPublic := !isInternal && meantForImport.MatchString(strings.TrimPrefix(loaded.PkgPath, module))
 		for _, name := range pkg.Scope().Names() {
 			object, path := pkg.Scope().Lookup(name), strings.TrimPrefix(pkg.Path(), module)+"."+name
 			if isPublic && object.Exported() {
@@ -131,8 +138,8 @@ func TestMovedTypesAreComparedThroughTheirAliases(t *testing.T) {
 	load := func(a, b, moved string) *types.Package {
 		dir := t.TempDir()
 		writeFile(t, dir, "go.mod", "module "+module+"\ngo 1.26\n")
-		writeFile(t, dir, "a/a.go", "package a;"+a)
-		writeFile(t, dir, "b/b.go", "package b;"+b)
+		writeFile(t, dir, "sdk/a/a.go", "package a;"+a)
+		writeFile(t, dir, "sdk/b/b.go", "package b;"+b)
 		writeFile(t, dir, "internal/m/m.go", "package m;"+moved)
 		return loadAPI(t, dir, []string{"./..."})
 	}
@@ -142,7 +149,7 @@ func TestMovedTypesAreComparedThroughTheirAliases(t *testing.T) {
 		imports  = `import "` + module + `/internal/m";`
 		alias    = imports + "type T = m.U"
 	)
-	released := load(original, `import "`+module+`/a"; func Use(a.T) {}`, "func Private() {}")
+	released := load(original, `import "`+module+`/sdk/a"; func Use(a.T) {}`, "func Private() {}")
 	for _, tc := range []struct{ name, a, moved, want string }{
 		{"moved and renamed", alias, moved, ""},
 		{"no alias", "", moved, "a.T: removed"},

@@ -26,7 +26,9 @@ func TestReplicaThatDiffersStopsAndItsStoreIsKept(t *testing.T) {
 	victim.stop()
 	victim.falsify("honest-3", "forged-3")
 	victim.start()
-	eventually(t, hangTimeout, "the forged replica is ready", victim.ready)
+	eventually(t, hangTimeout, "the forged replica is ready, or has been compared already", func() bool {
+		return victim.exited() || victim.ready()
+	})
 
 	began := time.Now()
 	acknowledged = append(acknowledged, c.submitSome("after", 1)...)
