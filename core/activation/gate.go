@@ -123,8 +123,8 @@ func testGate(ctx context.Context, p *plugin.Plugin, data *abi.Data) error {
 	return fmt.Errorf("test call with a synthetic job: %w", fault)
 }
 
-// tryRule tries a proposed rule on the jobs that a specification allows. A mistake that only some jobs reach is no
-// reason to refuse a version that was active before, or one user's job could prevent a rollback.
+// tryRule tries a proposed rule on the jobs that a specification allows. For a version that was active before, a
+// failure is only a warning: the trial includes users' jobs, and one of those must not prevent a rollback.
 func (r *Registry) tryRule(ctx context.Context, p *plugin.Plugin, proposed *proposal) (warnings []string, _ error) {
 	if r.config.TryRule == nil {
 		return nil, nil
@@ -133,10 +133,11 @@ func (r *Registry) tryRule(ctx context.Context, p *plugin.Plugin, proposed *prop
 	g := Gate{Activation: core.Activation{PluginRef: core.PluginRef{Name: p.Manifest().Name}}, Inputs: p.Manifest().Inputs}
 	g.Call = func(ctx context.Context, request *abi.GateRequest) (abi.GateAnswer, error) {
 		answer, fault, err := p.GateJobs(ctx, request)
-		for i := range answer.Errors {
-			answer.Errors[i].Mistake = answer.Errors[i].Mistake && !proposed.wasActive
-		}
 		return answer, errors.Join(fault, err)
 	}
-	return r.config.TryRule(ctx, g, proposed.spec)
+	warnings, err := r.config.TryRule(ctx, g, proposed.spec)
+	if err != nil && proposed.wasActive && ctx.Err() == nil {
+		return []string{err.Error()}, nil
+	}
+	return warnings, err
 }

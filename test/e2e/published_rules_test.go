@@ -234,7 +234,7 @@ func TestRuleFailsForOneJobOnly(t *testing.T) {
 	c.awaitJob(private, "%R", "site: private")
 	c.awaitOutput("plugin list", `site@\S+ +rule .* active +rule 1 \(script `)
 	c.rowel("plugin", "deactivate", "site")
-	c.rowel("plugin", "rollback", "site") // although recent jobs reach its misspelt field
+	c.rowel("plugin", "rollback", "site") // although recent jobs reach its misspelt field and its endless loop
 	c.cancelAll()
 	if status := c.rowel("status"); strings.Contains(status, "rule site") {
 		t.Errorf("without the jobs, the status is\n%s", status)
