@@ -20,7 +20,13 @@ type intendedDifference struct {
 }
 
 // intendedDifferences are those since the last release, the only one whose manual is followed.
-var intendedDifferences = []intendedDifference{}
+var intendedDifferences = []intendedDifference{
+	{
+		release: "0.7.0", shell: oldCommands, command: `^rowel (backup|snapshot) (save|inspect)`,
+		status: "0", prints: "newer than this command",
+		reason: "the command verifies the checksum of a newer state, but cannot count its jobs",
+	},
+}
 
 func isIntended(release string, shell int, typed string, got commandOutcome) bool {
 	return slices.ContainsFunc(intendedDifferences, func(d intendedDifference) bool {
@@ -69,10 +75,10 @@ var anyNumber = regexp.MustCompile(`\d[\d.]*`)
 // varyingOutput matches the commands of which only the exit status and the page's own text are compared.
 var varyingOutput = anyPattern(
 	`&( +#.*)?$`, // it prints later
-	`^rowel (top|plugin shadow report)\b|maxrss`, // samples
-	`^rowel token list`,                          // random IDs
-	`^rowel simulate --from-history`,             // real run times
-	`^curl .*/jobs"`,                             // a job that may have started
+	`^rowel (top|plugin shadow report)\b|^seff |maxrss`, // samples
+	`^rowel token list`,              // random IDs
+	`^rowel simulate --from-history`, // real run times
+	`^curl .*/jobs"`,                 // a job that may have started
 )
 
 func anyPattern(patterns ...string) *regexp.Regexp {
