@@ -26,6 +26,11 @@ var intendedDifferences = []intendedDifference{
 		status: "0", prints: "newer than this command",
 		reason: "the command verifies the checksum of a newer state, but cannot count its jobs",
 	},
+	{
+		release: "0.7.0", shell: oldCommands, command: `^rowel (backup|snapshot) restore`,
+		status: "65", prints: "newer than this command",
+		reason: "the backup of a newer state needs the newer command",
+	},
 }
 
 func isIntended(release string, shell int, typed string, got commandOutcome) bool {
