@@ -102,14 +102,6 @@ func indicesIn(t testing.TB, text string) core.IndexSet {
 	return set
 }
 
-func elementsIn(t testing.TB, array core.JobID, text string) (s core.JobSelection) {
-	t.Helper()
-	for index := range indicesIn(t, text).All() {
-		s.Refs = append(s.Refs, element(array, index))
-	}
-	return s
-}
-
 func awaiting(kind string, on ...core.JobID) *core.Terms {
 	terms := &core.Terms{}
 	for _, id := range on {
