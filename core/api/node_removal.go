@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -37,6 +38,9 @@ func (s nodeAdminService) remove(ctx context.Context, id identity, q *wire.Remov
 	case len(command.Connected) > 0:
 		return nil, core.Refuse(core.Conflict, "nodes_connected", shortHostList(command.Connected))
 	}
+	if err := s.server.endJobsBeforeRemoval(ctx, command, busy); err != nil {
+		return nil, err
+	}
 	answer := &wire.RemoveNodesResponse{Notes: referencesTo(view.Rules().Spec(), command.Names)}
 	writeOf(ctx).setReply(answer)
 	if _, err := s.server.config.Replica.Propose(ctx, command); err != nil {
@@ -44,6 +48,23 @@ func (s nodeAdminService) remove(ctx context.Context, id identity, q *wire.Remov
 	}
 	s.server.log.Info("nodes removed", "nodes", shortHostList(command.Names), "by", id.User)
 	return answer, nil
+}
+
+// endJobsBeforeRemoval takes busy nodes down one by one, if they have more jobs than one log entry should end.
+func (s *Server) endJobsBeforeRemoval(ctx context.Context, removal core.RemoveNodes, busy []string) error {
+	view, jobs := s.config.View(), 0
+	for _, name := range busy {
+		if node := view.Node(name); node != nil {
+			jobs += int(node.Jobs)
+		}
+	}
+	if jobs <= state.MaxWeight {
+		return nil
+	}
+	if err, isRefused := view.Try(removal).(error); isRefused {
+		return err
+	}
+	return s.setDrain(ctx, busy, core.DrainNode{Drain: true, Down: true, Reason: "being removed", By: callerOf(ctx).User})
 }
 
 // referencesTo says which partitions and reservations list any of the nodes by name.

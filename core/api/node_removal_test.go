@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -47,4 +48,22 @@ func TestNodeIsRemovedWithoutForceOnlyIfIdleAndGone(t *testing.T) {
 func TestRemovalNotesOnlyTheBlocksThatListTheNode(t *testing.T) {
 	spec := &core.ClusterSpec{Partitions: []core.Partition{{Name: "a", Nodes: "n[1-2]"}, {Name: "b", Nodes: "n3"}}}
 	same(t, "notes", len(referencesTo(spec, []string{"n1"})), 1)
+}
+
+func TestForcedRemovalEndsManyJobsNodeByNode(t *testing.T) {
+	f := newFixture(t)
+	names := []string{"n1", "n2"}
+	for _, name := range names {
+		f.must(core.RegisterNode{Name: name, Capacity: core.Resources{CPUs: state.MaxWeight, MemoryMiB: 1 << 30}, Agent: "a"})
+		var plan core.Plan
+		for range state.MaxWeight {
+			plan.Starts = append(plan.Starts, core.Start{Job: f.pending(), Nodes: []string{name}})
+		}
+		f.must(core.ApplyPlan{Plan: plan})
+		same(t, "jobs", f.view().Node(name).Jobs, state.MaxWeight)
+	}
+	f.refuse = refusing[core.RemoveNodes]
+	q := &wire.RemoveNodesRequest{Names: names, Force: true}
+	coded(t, "the removal", errOf(ask(asAdmin, nodeAdminService{f.server}.Remove, q)), injected)
+	same(t, "jobs that are left to it", f.view().Node("n1").Jobs+f.view().Node("n2").Jobs, 0)
 }
