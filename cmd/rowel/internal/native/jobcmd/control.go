@@ -30,7 +30,7 @@ type controlResult struct {
 
 // selectionHelp is the help text on job selection.
 const selectionHelp = `Select jobs by ID (7, 7_3, 7_[1-3], 7+1), by comma-separated filters, or by both to narrow the IDs.
-The selection and the change are one atomic operation, for up to 10,000 jobs.`
+No selected job starts until the command is done. Others can see a change of many jobs half done.`
 
 // Exit codes of the commands that act on jobs.
 const (
