@@ -16,7 +16,19 @@ type SubmitJobs struct {
 	RequestKey string // idempotency key: random, chosen by the client, at most 64 bytes
 	Jobs       []Submission
 	State      []StateChange // the writes of admission rules, sorted by plugin
+
+	// From feature level 10, a large request is several commands with one key. None of its jobs starts before the last.
+	Before uint32 // how many jobs the earlier commands had
+	More   bool   // another command follows
 }
+
+// WithdrawSubmission cancels the jobs of a request whose last SubmitJobs has not come, and frees its key. It leaves any
+// other request alone, and requires feature level 10. Result: nil.
+type WithdrawSubmission struct {
+	RequestKey string
+}
+
+func (WithdrawSubmission) command() {}
 
 // Submission is one job or array, with its payload.
 type Submission struct {

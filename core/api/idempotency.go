@@ -98,9 +98,9 @@ func (s *Server) writeOnce(
 		return nil, err
 	}
 	// With the lock and the barrier, the view has the receipts of all earlier attempts, and no more can follow.
-	unlock, err := s.writing.lock(ctx, w.key(""))
-	if err != nil {
-		return nil, err
+	unlock, isLocked := s.writing.Lock(ctx, w.key(""))
+	if !isLocked {
+		return nil, core.Refuse(core.Unknown, "earlier_attempt_running", ctx.Err())
 	}
 	defer unlock()
 	if err := s.config.Replica.Barrier(ctx); err != nil {

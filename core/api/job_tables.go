@@ -93,6 +93,11 @@ func (s jobTableService) put(ctx context.Context, id identity, q *wire.PutJobTab
 	}
 	slices.Sort(answer.Notes)
 	answer.Notes = slices.Compact(answer.Notes)
+	if len(table.Entries) > 0 { // Apply does not check all of a large table
+		if err := d.view.CheckSubmissions(table.Submissions(), transaction.Changes()); err != nil {
+			return nil, err
+		}
+	}
 	if q.GetTestOnly() {
 		return answer, nil
 	}

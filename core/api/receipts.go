@@ -8,13 +8,11 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
-	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -210,26 +208,5 @@ const deliveryLimit = time.Minute
 func (w *write) setReply(reply proto.Message) {
 	if w != nil {
 		w.reply = reply
-	}
-}
-
-// keyLocks makes the attempts of one write run in turn.
-type keyLocks struct {
-	held sync.Map // key -> a channel that closes on release
-}
-
-func (l *keyLocks) lock(ctx context.Context, key string) (unlock func(), _ error) {
-	own := make(chan struct{})
-	for {
-		other, taken := l.held.LoadOrStore(key, own)
-		if !taken {
-			return func() {
-				l.held.Delete(key)
-				close(own)
-			}, nil
-		}
-		if !chans.Await(ctx, other.(chan struct{})) {
-			return nil, core.Refuse(core.Unknown, "earlier_attempt_running", ctx.Err())
-		}
 	}
 }

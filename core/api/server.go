@@ -24,6 +24,7 @@ import (
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/internal/bounded"
+	"github.com/rowelhq/rowel/core/internal/chans"
 	"github.com/rowelhq/rowel/core/internal/faultyjobs"
 	"github.com/rowelhq/rowel/core/internal/fdlimit"
 	"github.com/rowelhq/rowel/core/internal/loglimit"
@@ -193,7 +194,7 @@ type Server struct {
 	log        hclog.Logger
 
 	replica Replica // without the audit log and the receipts of config.Replica
-	writing keyLocks
+	writing chans.Locks[string]
 
 	forwarders  forwarders
 	checkIns    checkIns

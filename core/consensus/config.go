@@ -81,7 +81,9 @@ type Config struct {
 	// Restores reports whether a command replaces the whole state. Applying it may take as long as restoring a
 	// snapshot, and does not count as a stall. It may be nil.
 	Restores func(core.Command) bool
-	Now      func() time.Time // stamps entries; default time.Now
+	// Weight returns how many small commands cost as much to apply as a command, which bounds a batch. It may be nil.
+	Weight func(core.Command) int
+	Now    func() time.Time // stamps entries; default time.Now
 	// Timed receives the name and duration of each operation on the disk or the state machine; see OperationAppend. It
 	// must not block, and may be nil.
 	Timed  func(operation string, took time.Duration)
@@ -173,6 +175,9 @@ func setOptionalDefaults(c *Config) {
 	}
 	setDefault(&c.Level, 1)
 	setDefault(&c.LogStore, LogBolt)
+	if c.Weight == nil {
+		c.Weight = func(core.Command) int { return 1 }
+	}
 	if c.Restores == nil {
 		c.Restores = func(core.Command) bool { return false }
 	}

@@ -128,6 +128,7 @@ func (m *Member) wireWrites(cfg Config) {
 		EnqueueTimeout: cfg.Timing.Enqueue,
 		Encode:         cfg.Encode,
 		Restores:       cfg.Restores,
+		Weight:         cfg.Weight,
 	})
 	m.compactor = &snapshot.Compactor{
 		Server:    m.server,

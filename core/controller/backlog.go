@@ -13,19 +13,20 @@ import (
 // backlogRetry is the pause after a proposal that has failed.
 const backlogRetry = time.Second
 
-// continueBacklog proposes entries for the work that earlier ones had no room for. It has one in the log at a time, so
-// other commands wait for one at most. It runs on the leader.
+// continueBacklog proposes entries for the work that earlier ones had no room for, and for abandoned submissions. It
+// has one in the log at a time, so other commands wait for one at most. It runs on the leader.
 func (c *Controller) continueBacklog(ctx context.Context) error {
 	for ctx.Err() == nil {
 		view := c.store.View()
-		if view.Backlog() == 0 {
-			chans.Await(ctx, view.Changed())
-			continue
-		}
 		watchdog.Busy(ctx)
-		_, err := c.proposer().Propose(ctx, core.ContinueBacklog{})
+		err := c.submissions.WithdrawAbandoned(ctx)
+		if err == nil && view.Backlog() > 0 {
+			_, err = c.proposer().Propose(ctx, core.ContinueBacklog{})
+		}
 		watchdog.Idle(ctx)
-		if err != nil && ctx.Err() == nil {
+		if err == nil {
+			chans.Await(ctx, view.Changed())
+		} else if ctx.Err() == nil {
 			c.log.Warn("continuing the backlog failed, retrying", "tasks", view.Backlog(), "error", err)
 			retry.Sleep(ctx, backlogRetry)
 		}

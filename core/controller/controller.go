@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/consensus"
 	"github.com/rowelhq/rowel/core/controller/internal/memory"
+	"github.com/rowelhq/rowel/core/controller/internal/submitparts"
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/history"
@@ -92,6 +93,7 @@ type Controller struct {
 	scheduler    *scheduler.Scheduler
 	health       *health.Monitor
 	dispatch     *dispatch.Dispatch
+	submissions  *submitparts.Splitter
 	api          *api.Server
 	space        *space
 	memory       *memory.Governor

@@ -12,6 +12,7 @@ import (
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/consensus"
 	"github.com/rowelhq/rowel/core/controller/internal/queuelimit"
+	"github.com/rowelhq/rowel/core/controller/internal/submitparts"
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/health"
 	"github.com/rowelhq/rowel/core/history"
@@ -22,6 +23,7 @@ import (
 	"github.com/rowelhq/rowel/core/mail"
 	"github.com/rowelhq/rowel/core/probe"
 	"github.com/rowelhq/rowel/core/scheduler"
+	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -121,6 +123,7 @@ func (c *Controller) openMember(context.Context) (err error) {
 		Encode:       machine{c.store}.encode,
 		Timed:        c.timings.operation,
 		Restores:     restores,
+		Weight:       state.CommandWeight,
 		Logger:       c.log.Named("consensus"),
 	}
 	if c.credentials != nil {
@@ -171,7 +174,8 @@ func (c *Controller) openComponents(context.Context) error {
 		TimeZone: inputfile.LocalZoneRule(), Pauses: newPausedNodes(c.health),
 		Withholds: func(job *core.Job) bool { return c.api.Withholds(job) },
 	}, view, c.proposer(), policies{c.registry, &c.observers}, &c.fallback, c.clocks.cluster.Now, c.log.Named("scheduler"))
-	limiter := queuelimit.New(c.proposer(), c.config.Jobs, view, c.memoryWarning)
+	c.submissions = submitparts.New(c.proposer(), view)
+	limiter := queuelimit.New(c.submissions, c.config.Jobs, view, c.memoryWarning)
 	fleet := api.FleetConfig{
 		Lifetime: c.config.TLS.Lifetime, ManualRenewal: c.config.TLS.ManualRenewal, Streams: c.dispatch,
 		JoinDir: c.config.JoinDir, CAKeyFile: c.config.TLS.CAKey,

@@ -17,6 +17,8 @@ func (e *entry) apply(command core.Command) core.Result {
 	switch c := command.(type) {
 	case core.SubmitJobs:
 		return result(e.submit(c))
+	case core.WithdrawSubmission:
+		e.Queue.WithdrawSubmission(c.RequestKey)
 	case core.PutJobTable:
 		return e.JobTables.Put(c)
 	case core.MoveJobs:
@@ -187,8 +189,8 @@ func result[R any](answer R, err error) core.Result {
 
 func (e *entry) submit(c core.SubmitJobs) (core.Submitted, error) {
 	submitted, err := e.Queue.Submit(c)
-	if err == nil {
-		e.JobTables.AdoptScrontab(submitted)
+	if err == nil && !submitted.Duplicate && !c.More {
+		e.JobTables.AdoptScrontab(e.Tables.Requests.Keys.Get(c.RequestKey).Jobs())
 	}
 	return submitted, err
 }

@@ -81,7 +81,7 @@ func damage(t *testing.T, v *View, kind string) {
 	case *db.StoredPayload:
 		r.Hash[31]++
 	case *db.StoredRequest:
-		r.First++
+		r.Incomplete = !r.Incomplete
 	case *core.Plugin:
 		r.SHA256 += "!"
 	case *core.PluginSlot:

@@ -31,6 +31,10 @@ func (r *replica) completeWith(command core.Command, apply func(core.Command) co
 	switch c := command.(type) {
 	case interface{ Selection() core.JobSelection }:
 		done = r.completeSelection(command, c.Selection(), accepted)
+	case core.SubmitJobs:
+		for _, part := range r.View().SplitSubmission(c) {
+			accepted(part)
+		}
 	case core.Forget:
 		for next := new(core.ForgetCursor); next != nil; next = accepted(c).(core.Forgotten).Next {
 			c.From = *next

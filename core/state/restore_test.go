@@ -95,7 +95,7 @@ func TestSnapshotWithAContradictionIsRefused(t *testing.T) {
 		"an unknown base":            func(l recordList) { firstOf(l, (*record).GetPayload).Fields[0].Base = 99 },
 		"a malformed script":         func(l recordList) { firstOf(l, (*record).GetPayload).Fields[0].Data = []byte{9, 9} },
 		"a request without jobs":     func(l recordList) { firstOf(l, (*record).GetRequest).Jobs = nil },
-		"a request with a gap":       func(l recordList) { firstOf(l, (*record).GetRequest).Jobs = []uint64{1000, 1002} },
+		"a request out of order":     func(l recordList) { firstOf(l, (*record).GetRequest).Jobs = []uint64{1002, 1000} },
 		"a node without a name":      func(l recordList) { firstOf(l, (*record).GetNode).Name = "" },
 		"a token without an ID":      func(l recordList) { firstOf(l, (*record).GetToken).Id = "" },
 		"a malformed specification":  func(l recordList) { firstOf(l, (*record).GetSpec).Spec = []byte("{") },

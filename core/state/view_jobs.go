@@ -72,7 +72,8 @@ func (v *View) Promises() iter.Seq[core.Promise] {
 // Requested reports whether the submission of a request key was accepted, as long as the
 // state remembers it.
 func (v *View) Requested(key string) bool {
-	return v.state.Tables.Requests.Keys.Get(key) != nil
+	request := v.state.Tables.Requests.Keys.Get(key)
+	return request != nil && !request.Incomplete
 }
 
 // Payload returns a copy of what a job runs. It returns nil if there is no such job, or if the job
@@ -174,9 +175,9 @@ func (v *View) QueuedByPartition() iter.Seq2[string, Counts] {
 	}
 }
 
-// SubmittedWith returns the jobs of the submission with an idempotency key, or nil if the state has no such key.
+// SubmittedWith returns the jobs of the submission with an idempotency key, or nil if the state has no complete one.
 func (v *View) SubmittedWith(key string) []core.JobID {
-	if request := v.state.Tables.Requests.Keys.Get(key); request != nil {
+	if request := v.state.Tables.Requests.Keys.Get(key); request != nil && !request.Incomplete {
 		return request.Jobs()
 	}
 	return nil

@@ -69,6 +69,12 @@ var requestsByKind = map[string]map[string]request{
 			return submission("new", spec)
 		},
 	},
+	"withdraw_submission": only(func(s *richSite) core.Command {
+		first := submission("new", manySpecs(s.jobs)...)
+		first.More = true
+		s.apply(first)
+		return core.WithdrawSubmission{RequestKey: "new"}
+	}),
 	"put_job_table": only(fixed(table("a b c"))),
 	"apply_plan": only(func(s *richSite) core.Command {
 		plan := core.Plan{Expired: []core.JobID{s.chainEnd}, Waits: []core.Wait{{Job: s.others[0], Reason: core.ReasonResources}}}

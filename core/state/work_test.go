@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"maps"
 	"reflect"
 	"runtime"
@@ -185,12 +186,36 @@ func BenchmarkFullCommands(b *testing.B) {
 			return ended
 		},
 		"submissions": func(*replica) core.Command { return submission("large", manySpecs(core.MaxSubmissions)...) },
+		"submissions with dependencies": func(r *replica) core.Command {
+			terms := awaiting(core.AfterOK, r.submitMany(100, func(int, *core.JobSpec) {})...)
+			return submission("large", slices.Repeat([]core.JobSpec{job(onTerms(*terms))}, core.MaxSubmissions)...)
+		},
+		"a table in place of another": func(r *replica) core.Command {
+			r.install(plugin(core.PluginAutomation, cron, "1.0.0"), cron)
+			r.activate(cronActivation())
+			r.complete(largeTable(core.MaxSubmissions))
+			return largeTable(core.MaxSubmissions)
+		},
+		"a cancellation of a table's jobs": func(r *replica) core.Command {
+			r.install(plugin(core.PluginAutomation, cron, "1.0.0"), cron)
+			r.activate(cronActivation())
+			r.complete(largeTable(core.MaxSubmissions))
+			return cancelOf(core.JobSelection{Filter: core.JobFilter{Users: []string{"ann"}}})
+		},
+		"a removal of 1,000 nodes": func(r *replica) core.Command {
+			var names []string
+			for i := range 1000 {
+				names = append(names, fmt.Sprint("n", i))
+				r.addNode(names[i], 4, 0)
+			}
+			return core.RemoveNodes{Names: names}
+		},
 	} {
 		b.Run(name, func(b *testing.B) {
 			var longest time.Duration
 			for b.Loop() {
 				r := newReplica(b)
-				r.timed(&longest)(prepare(r))
+				r.completeWith(prepare(r), r.timed(&longest))
 			}
 			b.ReportMetric(float64(longest.Microseconds())/1000, "ms/entry")
 		})

@@ -3680,6 +3680,8 @@ func decodeSubmitJobs(v *core.SubmitJobs, m *SubmitJobs) (err error) {
 	for i := range m.State {
 		decodeStateChange(&v.State[i], m.State[i])
 	}
+	v.Before = m.Before
+	v.More = m.More
 	if err = afterDecodeSubmitJobs(v, m); err != nil {
 		return err
 	}
@@ -3921,6 +3923,13 @@ func decodeWantNodes(v *core.WantNodes, m *WantNodes) {
 	for i := range m.Jobs {
 		v.Jobs[i] = core.JobID(m.Jobs[i])
 	}
+}
+
+func decodeWithdrawSubmission(v *core.WithdrawSubmission, m *WithdrawSubmission) {
+	if m == nil {
+		m = new(WithdrawSubmission)
+	}
+	v.RequestKey = m.RequestKey
 }
 
 func encodeAccrual(m *Accrual, v *core.Accrual) {
@@ -5926,6 +5935,8 @@ func encodeSubmitJobs(m *SubmitJobs, v *core.SubmitJobs) (err error) {
 		m.State[i] = new(StateChange)
 		encodeStateChange(m.State[i], &v.State[i])
 	}
+	m.Before = v.Before
+	m.More = v.More
 	if err = afterEncodeSubmitJobs(m, v); err != nil {
 		return err
 	}
@@ -6116,6 +6127,10 @@ func encodeWantNodes(m *WantNodes, v *core.WantNodes) {
 	for i := range v.Jobs {
 		m.Jobs[i] = uint64(v.Jobs[i])
 	}
+}
+
+func encodeWithdrawSubmission(m *WithdrawSubmission, v *core.WithdrawSubmission) {
+	m.RequestKey = v.RequestKey
 }
 
 func fromCommandKind(command core.Command) (kind isCommand_Kind, err error) {
@@ -6443,6 +6458,11 @@ func fromCommandKind(command core.Command) (kind isCommand_Kind, err error) {
 		m.WantNodes = new(WantNodes)
 		encodeWantNodes(m.WantNodes, &v)
 		kind = m
+	case core.WithdrawSubmission:
+		m := new(Command_WithdrawSubmission)
+		m.WithdrawSubmission = new(WithdrawSubmission)
+		encodeWithdrawSubmission(m.WithdrawSubmission, &v)
+		kind = m
 	}
 	return kind, nil
 }
@@ -6724,6 +6744,10 @@ func toCommandKind(kind isCommand_Kind) (command core.Command, err error) {
 	case *Command_WantNodes:
 		var v core.WantNodes
 		decodeWantNodes(&v, m.WantNodes)
+		command = v
+	case *Command_WithdrawSubmission:
+		var v core.WithdrawSubmission
+		decodeWithdrawSubmission(&v, m.WithdrawSubmission)
 		command = v
 	}
 	return command, nil

@@ -159,6 +159,7 @@ type Command struct {
 	//	*Command_RecordMail
 	//	*Command_ReportFailures
 	//	*Command_ContinueBacklog
+	//	*Command_WithdrawSubmission
 	Kind          isCommand_Kind  `protobuf_oneof:"kind"`
 	Event         *AuditEvent     `protobuf:"bytes,80,opt,name=event,proto3" json:"event,omitempty"`     // audit event of the command; not set: it is not audited
 	Receipt       *ReceiptRequest `protobuf:"bytes,81,opt,name=receipt,proto3" json:"receipt,omitempty"` // not set: the command leaves no receipt
@@ -735,6 +736,15 @@ func (x *Command) GetContinueBacklog() *ContinueBacklog {
 	return nil
 }
 
+func (x *Command) GetWithdrawSubmission() *WithdrawSubmission {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_WithdrawSubmission); ok {
+			return x.WithdrawSubmission
+		}
+	}
+	return nil
+}
+
 func (x *Command) GetEvent() *AuditEvent {
 	if x != nil {
 		return x.Event
@@ -996,6 +1006,10 @@ type Command_ContinueBacklog struct {
 	ContinueBacklog *ContinueBacklog `protobuf:"bytes,180,opt,name=continue_backlog,json=continueBacklog,proto3,oneof"`
 }
 
+type Command_WithdrawSubmission struct {
+	WithdrawSubmission *WithdrawSubmission `protobuf:"bytes,181,opt,name=withdraw_submission,json=withdrawSubmission,proto3,oneof"`
+}
+
 func (*Command_SubmitJobs) isCommand_Kind() {}
 
 func (*Command_CancelJobs) isCommand_Kind() {}
@@ -1113,6 +1127,8 @@ func (*Command_RecordMail) isCommand_Kind() {}
 func (*Command_ReportFailures) isCommand_Kind() {}
 
 func (*Command_ContinueBacklog) isCommand_Kind() {}
+
+func (*Command_WithdrawSubmission) isCommand_Kind() {}
 
 // The update or the submission of an automation's action.
 type ActionDraft struct {
@@ -1862,6 +1878,8 @@ type SubmitJobs struct {
 	Jobs              []*Submission          `protobuf:"bytes,2,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	RepeatedVariables []*RepeatedVariables   `protobuf:"bytes,3,rep,name=repeated_variables,json=repeatedVariables,proto3" json:"repeated_variables,omitempty"` // left out of the jobs; ordered by job and position
 	State             []*StateChange         `protobuf:"bytes,20,rep,name=state,proto3" json:"state,omitempty"`                                                 // of admission rules
+	Before            uint32                 `protobuf:"varint,30,opt,name=before,proto3" json:"before,omitempty"`                                              // the jobs of earlier commands of this request
+	More              bool                   `protobuf:"varint,31,opt,name=more,proto3" json:"more,omitempty"`                                                  // another command of this request follows
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1924,6 +1942,64 @@ func (x *SubmitJobs) GetState() []*StateChange {
 	return nil
 }
 
+func (x *SubmitJobs) GetBefore() uint32 {
+	if x != nil {
+		return x.Before
+	}
+	return 0
+}
+
+func (x *SubmitJobs) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
+type WithdrawSubmission struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestKey    string                 `protobuf:"bytes,1,opt,name=request_key,json=requestKey,proto3" json:"request_key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WithdrawSubmission) Reset() {
+	*x = WithdrawSubmission{}
+	mi := &file_core_wire_log_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WithdrawSubmission) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WithdrawSubmission) ProtoMessage() {}
+
+func (x *WithdrawSubmission) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_log_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WithdrawSubmission.ProtoReflect.Descriptor instead.
+func (*WithdrawSubmission) Descriptor() ([]byte, []int) {
+	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *WithdrawSubmission) GetRequestKey() string {
+	if x != nil {
+		return x.RequestKey
+	}
+	return ""
+}
+
 type IDRange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	First         uint64                 `protobuf:"varint,1,opt,name=first,proto3" json:"first,omitempty"`
@@ -1934,7 +2010,7 @@ type IDRange struct {
 
 func (x *IDRange) Reset() {
 	*x = IDRange{}
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1946,7 +2022,7 @@ func (x *IDRange) String() string {
 func (*IDRange) ProtoMessage() {}
 
 func (x *IDRange) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[16]
+	mi := &file_core_wire_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1959,7 +2035,7 @@ func (x *IDRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IDRange.ProtoReflect.Descriptor instead.
 func (*IDRange) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{16}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *IDRange) GetFirst() uint64 {
@@ -1999,7 +2075,7 @@ type ExternalJob struct {
 
 func (x *ExternalJob) Reset() {
 	*x = ExternalJob{}
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2011,7 +2087,7 @@ func (x *ExternalJob) String() string {
 func (*ExternalJob) ProtoMessage() {}
 
 func (x *ExternalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[17]
+	mi := &file_core_wire_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2024,7 +2100,7 @@ func (x *ExternalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExternalJob.ProtoReflect.Descriptor instead.
 func (*ExternalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{17}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ExternalJob) GetId() uint64 {
@@ -2141,7 +2217,7 @@ type ExternalRequest struct {
 
 func (x *ExternalRequest) Reset() {
 	*x = ExternalRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2153,7 +2229,7 @@ func (x *ExternalRequest) String() string {
 func (*ExternalRequest) ProtoMessage() {}
 
 func (x *ExternalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[18]
+	mi := &file_core_wire_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2166,7 +2242,7 @@ func (x *ExternalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExternalRequest.ProtoReflect.Descriptor instead.
 func (*ExternalRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{18}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ExternalRequest) GetUser() string {
@@ -2229,7 +2305,7 @@ type ImportLease struct {
 
 func (x *ImportLease) Reset() {
 	*x = ImportLease{}
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2241,7 +2317,7 @@ func (x *ImportLease) String() string {
 func (*ImportLease) ProtoMessage() {}
 
 func (x *ImportLease) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[19]
+	mi := &file_core_wire_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2254,7 +2330,7 @@ func (x *ImportLease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportLease.ProtoReflect.Descriptor instead.
 func (*ImportLease) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{19}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ImportLease) GetUntil() *timestamppb.Timestamp {
@@ -2293,7 +2369,7 @@ type ExternalUsage struct {
 
 func (x *ExternalUsage) Reset() {
 	*x = ExternalUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2305,7 +2381,7 @@ func (x *ExternalUsage) String() string {
 func (*ExternalUsage) ProtoMessage() {}
 
 func (x *ExternalUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[20]
+	mi := &file_core_wire_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2318,7 +2394,7 @@ func (x *ExternalUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExternalUsage.ProtoReflect.Descriptor instead.
 func (*ExternalUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ExternalUsage) GetPartition() string {
@@ -2425,7 +2501,7 @@ type Adoption struct {
 
 func (x *Adoption) Reset() {
 	*x = Adoption{}
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2437,7 +2513,7 @@ func (x *Adoption) String() string {
 func (*Adoption) ProtoMessage() {}
 
 func (x *Adoption) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[21]
+	mi := &file_core_wire_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2450,7 +2526,7 @@ func (x *Adoption) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Adoption.ProtoReflect.Descriptor instead.
 func (*Adoption) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Adoption) GetJob() *ExternalJob {
@@ -2498,7 +2574,7 @@ type ElementHold struct {
 
 func (x *ElementHold) Reset() {
 	*x = ElementHold{}
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2510,7 +2586,7 @@ func (x *ElementHold) String() string {
 func (*ElementHold) ProtoMessage() {}
 
 func (x *ElementHold) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[22]
+	mi := &file_core_wire_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2523,7 +2599,7 @@ func (x *ElementHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElementHold.ProtoReflect.Descriptor instead.
 func (*ElementHold) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ElementHold) GetIndex() uint32 {
@@ -2554,7 +2630,7 @@ type MoveJobs struct {
 
 func (x *MoveJobs) Reset() {
 	*x = MoveJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2566,7 +2642,7 @@ func (x *MoveJobs) String() string {
 func (*MoveJobs) ProtoMessage() {}
 
 func (x *MoveJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[23]
+	mi := &file_core_wire_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2579,7 +2655,7 @@ func (x *MoveJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveJobs.ProtoReflect.Descriptor instead.
 func (*MoveJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MoveJobs) GetReport() []*ExternalJob {
@@ -2636,7 +2712,7 @@ type RepeatedVariables struct {
 
 func (x *RepeatedVariables) Reset() {
 	*x = RepeatedVariables{}
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2648,7 +2724,7 @@ func (x *RepeatedVariables) String() string {
 func (*RepeatedVariables) ProtoMessage() {}
 
 func (x *RepeatedVariables) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[24]
+	mi := &file_core_wire_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2661,7 +2737,7 @@ func (x *RepeatedVariables) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatedVariables.ProtoReflect.Descriptor instead.
 func (*RepeatedVariables) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RepeatedVariables) GetJob() uint32 {
@@ -2700,7 +2776,7 @@ type CancelJobs struct {
 
 func (x *CancelJobs) Reset() {
 	*x = CancelJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2712,7 +2788,7 @@ func (x *CancelJobs) String() string {
 func (*CancelJobs) ProtoMessage() {}
 
 func (x *CancelJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[25]
+	mi := &file_core_wire_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2725,7 +2801,7 @@ func (x *CancelJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobs.ProtoReflect.Descriptor instead.
 func (*CancelJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CancelJobs) GetRefs() []*JobRef {
@@ -2788,7 +2864,7 @@ type HoldJobs struct {
 
 func (x *HoldJobs) Reset() {
 	*x = HoldJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2800,7 +2876,7 @@ func (x *HoldJobs) String() string {
 func (*HoldJobs) ProtoMessage() {}
 
 func (x *HoldJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[26]
+	mi := &file_core_wire_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2813,7 +2889,7 @@ func (x *HoldJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldJobs.ProtoReflect.Descriptor instead.
 func (*HoldJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *HoldJobs) GetJobs() *JobSelection {
@@ -2847,7 +2923,7 @@ type ReleaseJobs struct {
 
 func (x *ReleaseJobs) Reset() {
 	*x = ReleaseJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2859,7 +2935,7 @@ func (x *ReleaseJobs) String() string {
 func (*ReleaseJobs) ProtoMessage() {}
 
 func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[27]
+	mi := &file_core_wire_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2872,7 +2948,7 @@ func (x *ReleaseJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseJobs.ProtoReflect.Descriptor instead.
 func (*ReleaseJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReleaseJobs) GetJobs() *JobSelection {
@@ -2901,7 +2977,7 @@ type RequeueJobs struct {
 
 func (x *RequeueJobs) Reset() {
 	*x = RequeueJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2913,7 +2989,7 @@ func (x *RequeueJobs) String() string {
 func (*RequeueJobs) ProtoMessage() {}
 
 func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[28]
+	mi := &file_core_wire_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2926,7 +3002,7 @@ func (x *RequeueJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequeueJobs.ProtoReflect.Descriptor instead.
 func (*RequeueJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RequeueJobs) GetJobs() *JobSelection {
@@ -2967,7 +3043,7 @@ type SuspendJobs struct {
 
 func (x *SuspendJobs) Reset() {
 	*x = SuspendJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2979,7 +3055,7 @@ func (x *SuspendJobs) String() string {
 func (*SuspendJobs) ProtoMessage() {}
 
 func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[29]
+	mi := &file_core_wire_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2992,7 +3068,7 @@ func (x *SuspendJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJobs.ProtoReflect.Descriptor instead.
 func (*SuspendJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SuspendJobs) GetJobs() *JobSelection {
@@ -3019,7 +3095,7 @@ type ResumeJobs struct {
 
 func (x *ResumeJobs) Reset() {
 	*x = ResumeJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3031,7 +3107,7 @@ func (x *ResumeJobs) String() string {
 func (*ResumeJobs) ProtoMessage() {}
 
 func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[30]
+	mi := &file_core_wire_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3044,7 +3120,7 @@ func (x *ResumeJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeJobs.ProtoReflect.Descriptor instead.
 func (*ResumeJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ResumeJobs) GetJobs() *JobSelection {
@@ -3076,7 +3152,7 @@ type UpdateJobs struct {
 
 func (x *UpdateJobs) Reset() {
 	*x = UpdateJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3088,7 +3164,7 @@ func (x *UpdateJobs) String() string {
 func (*UpdateJobs) ProtoMessage() {}
 
 func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[31]
+	mi := &file_core_wire_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3101,7 +3177,7 @@ func (x *UpdateJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateJobs.ProtoReflect.Descriptor instead.
 func (*UpdateJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *UpdateJobs) GetState() []*StateChange {
@@ -3177,7 +3253,7 @@ type JobSize struct {
 
 func (x *JobSize) Reset() {
 	*x = JobSize{}
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3189,7 +3265,7 @@ func (x *JobSize) String() string {
 func (*JobSize) ProtoMessage() {}
 
 func (x *JobSize) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[32]
+	mi := &file_core_wire_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3202,7 +3278,7 @@ func (x *JobSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobSize.ProtoReflect.Descriptor instead.
 func (*JobSize) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *JobSize) GetNodes() uint32 {
@@ -3327,7 +3403,7 @@ type ApplyPlan struct {
 
 func (x *ApplyPlan) Reset() {
 	*x = ApplyPlan{}
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3339,7 +3415,7 @@ func (x *ApplyPlan) String() string {
 func (*ApplyPlan) ProtoMessage() {}
 
 func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[33]
+	mi := &file_core_wire_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3352,7 +3428,7 @@ func (x *ApplyPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyPlan.ProtoReflect.Descriptor instead.
 func (*ApplyPlan) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ApplyPlan) GetPolicy() string {
@@ -3429,7 +3505,7 @@ type Accrual struct {
 
 func (x *Accrual) Reset() {
 	*x = Accrual{}
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3441,7 +3517,7 @@ func (x *Accrual) String() string {
 func (*Accrual) ProtoMessage() {}
 
 func (x *Accrual) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[34]
+	mi := &file_core_wire_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3454,7 +3530,7 @@ func (x *Accrual) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Accrual.ProtoReflect.Descriptor instead.
 func (*Accrual) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{34}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Accrual) GetJob() uint64 {
@@ -3485,7 +3561,7 @@ type Promise struct {
 
 func (x *Promise) Reset() {
 	*x = Promise{}
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3497,7 +3573,7 @@ func (x *Promise) String() string {
 func (*Promise) ProtoMessage() {}
 
 func (x *Promise) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[35]
+	mi := &file_core_wire_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3510,7 +3586,7 @@ func (x *Promise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Promise.ProtoReflect.Descriptor instead.
 func (*Promise) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{35}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Promise) GetJob() uint64 {
@@ -3559,7 +3635,7 @@ type Preempt struct {
 
 func (x *Preempt) Reset() {
 	*x = Preempt{}
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3571,7 +3647,7 @@ func (x *Preempt) String() string {
 func (*Preempt) ProtoMessage() {}
 
 func (x *Preempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[36]
+	mi := &file_core_wire_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3584,7 +3660,7 @@ func (x *Preempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preempt.ProtoReflect.Descriptor instead.
 func (*Preempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{36}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Preempt) GetStart() *Start {
@@ -3616,7 +3692,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3628,7 +3704,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[37]
+	mi := &file_core_wire_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3641,7 +3717,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{37}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Start) GetJob() uint64 {
@@ -3704,7 +3780,7 @@ type SharedGPU struct {
 
 func (x *SharedGPU) Reset() {
 	*x = SharedGPU{}
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3716,7 +3792,7 @@ func (x *SharedGPU) String() string {
 func (*SharedGPU) ProtoMessage() {}
 
 func (x *SharedGPU) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[38]
+	mi := &file_core_wire_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3729,7 +3805,7 @@ func (x *SharedGPU) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedGPU.ProtoReflect.Descriptor instead.
 func (*SharedGPU) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{38}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SharedGPU) GetType() string {
@@ -3757,7 +3833,7 @@ type NodeShare struct {
 
 func (x *NodeShare) Reset() {
 	*x = NodeShare{}
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3769,7 +3845,7 @@ func (x *NodeShare) String() string {
 func (*NodeShare) ProtoMessage() {}
 
 func (x *NodeShare) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[39]
+	mi := &file_core_wire_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3782,7 +3858,7 @@ func (x *NodeShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeShare.ProtoReflect.Descriptor instead.
 func (*NodeShare) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{39}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *NodeShare) GetTasks() uint32 {
@@ -3811,7 +3887,7 @@ type Wait struct {
 
 func (x *Wait) Reset() {
 	*x = Wait{}
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3823,7 +3899,7 @@ func (x *Wait) String() string {
 func (*Wait) ProtoMessage() {}
 
 func (x *Wait) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[40]
+	mi := &file_core_wire_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3836,7 +3912,7 @@ func (x *Wait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wait.ProtoReflect.Descriptor instead.
 func (*Wait) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{40}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Wait) GetJob() uint64 {
@@ -3876,7 +3952,7 @@ type ReportJobs struct {
 
 func (x *ReportJobs) Reset() {
 	*x = ReportJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3888,7 +3964,7 @@ func (x *ReportJobs) String() string {
 func (*ReportJobs) ProtoMessage() {}
 
 func (x *ReportJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[41]
+	mi := &file_core_wire_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3901,7 +3977,7 @@ func (x *ReportJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportJobs.ProtoReflect.Descriptor instead.
 func (*ReportJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{41}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReportJobs) GetReports() []*JobReport {
@@ -3940,7 +4016,7 @@ type JobReport struct {
 
 func (x *JobReport) Reset() {
 	*x = JobReport{}
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3952,7 +4028,7 @@ func (x *JobReport) String() string {
 func (*JobReport) ProtoMessage() {}
 
 func (x *JobReport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[42]
+	mi := &file_core_wire_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3965,7 +4041,7 @@ func (x *JobReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobReport.ProtoReflect.Descriptor instead.
 func (*JobReport) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{42}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *JobReport) GetJob() uint64 {
@@ -4125,7 +4201,7 @@ type RecordSteps struct {
 
 func (x *RecordSteps) Reset() {
 	*x = RecordSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4137,7 +4213,7 @@ func (x *RecordSteps) String() string {
 func (*RecordSteps) ProtoMessage() {}
 
 func (x *RecordSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[43]
+	mi := &file_core_wire_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4150,7 +4226,7 @@ func (x *RecordSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSteps.ProtoReflect.Descriptor instead.
 func (*RecordSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{43}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RecordSteps) GetSteps() []*StepRecord {
@@ -4177,7 +4253,7 @@ type ReportUsage struct {
 
 func (x *ReportUsage) Reset() {
 	*x = ReportUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4189,7 +4265,7 @@ func (x *ReportUsage) String() string {
 func (*ReportUsage) ProtoMessage() {}
 
 func (x *ReportUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[44]
+	mi := &file_core_wire_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4202,7 +4278,7 @@ func (x *ReportUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportUsage.ProtoReflect.Descriptor instead.
 func (*ReportUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{44}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReportUsage) GetNodes() []*NodeUsage {
@@ -4233,7 +4309,7 @@ type NodeUsage struct {
 
 func (x *NodeUsage) Reset() {
 	*x = NodeUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4245,7 +4321,7 @@ func (x *NodeUsage) String() string {
 func (*NodeUsage) ProtoMessage() {}
 
 func (x *NodeUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[45]
+	mi := &file_core_wire_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4258,7 +4334,7 @@ func (x *NodeUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUsage.ProtoReflect.Descriptor instead.
 func (*NodeUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{45}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *NodeUsage) GetJob() uint64 {
@@ -4314,7 +4390,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4326,7 +4402,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[46]
+	mi := &file_core_wire_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4339,7 +4415,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{46}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RegisterNode) GetName() string {
@@ -4422,7 +4498,7 @@ type JobAttempt struct {
 
 func (x *JobAttempt) Reset() {
 	*x = JobAttempt{}
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4434,7 +4510,7 @@ func (x *JobAttempt) String() string {
 func (*JobAttempt) ProtoMessage() {}
 
 func (x *JobAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[47]
+	mi := &file_core_wire_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4447,7 +4523,7 @@ func (x *JobAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobAttempt.ProtoReflect.Descriptor instead.
 func (*JobAttempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{47}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *JobAttempt) GetJob() uint64 {
@@ -4482,7 +4558,7 @@ type DrainNode struct {
 
 func (x *DrainNode) Reset() {
 	*x = DrainNode{}
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4494,7 +4570,7 @@ func (x *DrainNode) String() string {
 func (*DrainNode) ProtoMessage() {}
 
 func (x *DrainNode) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[48]
+	mi := &file_core_wire_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4507,7 +4583,7 @@ func (x *DrainNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainNode.ProtoReflect.Descriptor instead.
 func (*DrainNode) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{48}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *DrainNode) GetName() string {
@@ -4595,7 +4671,7 @@ type UpdateNodes struct {
 
 func (x *UpdateNodes) Reset() {
 	*x = UpdateNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4607,7 +4683,7 @@ func (x *UpdateNodes) String() string {
 func (*UpdateNodes) ProtoMessage() {}
 
 func (x *UpdateNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[49]
+	mi := &file_core_wire_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4620,7 +4696,7 @@ func (x *UpdateNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateNodes.ProtoReflect.Descriptor instead.
 func (*UpdateNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{49}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *UpdateNodes) GetNames() []string {
@@ -4674,7 +4750,7 @@ type MarkNodes struct {
 
 func (x *MarkNodes) Reset() {
 	*x = MarkNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4686,7 +4762,7 @@ func (x *MarkNodes) String() string {
 func (*MarkNodes) ProtoMessage() {}
 
 func (x *MarkNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[50]
+	mi := &file_core_wire_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4699,7 +4775,7 @@ func (x *MarkNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkNodes.ProtoReflect.Descriptor instead.
 func (*MarkNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{50}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *MarkNodes) GetMarks() []*NodeMark {
@@ -4722,7 +4798,7 @@ type NodeMark struct {
 
 func (x *NodeMark) Reset() {
 	*x = NodeMark{}
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4734,7 +4810,7 @@ func (x *NodeMark) String() string {
 func (*NodeMark) ProtoMessage() {}
 
 func (x *NodeMark) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[51]
+	mi := &file_core_wire_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4747,7 +4823,7 @@ func (x *NodeMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeMark.ProtoReflect.Descriptor instead.
 func (*NodeMark) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{51}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *NodeMark) GetName() string {
@@ -4794,7 +4870,7 @@ type JudgeNodes struct {
 
 func (x *JudgeNodes) Reset() {
 	*x = JudgeNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4806,7 +4882,7 @@ func (x *JudgeNodes) String() string {
 func (*JudgeNodes) ProtoMessage() {}
 
 func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[52]
+	mi := &file_core_wire_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4819,7 +4895,7 @@ func (x *JudgeNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeNodes.ProtoReflect.Descriptor instead.
 func (*JudgeNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{52}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *JudgeNodes) GetJudgements() []*Judgement {
@@ -4844,7 +4920,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4856,7 +4932,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[53]
+	mi := &file_core_wire_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4869,7 +4945,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{53}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Judgement) GetNode() string {
@@ -4930,7 +5006,7 @@ type ReportFailures struct {
 
 func (x *ReportFailures) Reset() {
 	*x = ReportFailures{}
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4942,7 +5018,7 @@ func (x *ReportFailures) String() string {
 func (*ReportFailures) ProtoMessage() {}
 
 func (x *ReportFailures) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[54]
+	mi := &file_core_wire_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4955,7 +5031,7 @@ func (x *ReportFailures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportFailures.ProtoReflect.Descriptor instead.
 func (*ReportFailures) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{54}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ReportFailures) GetAttempts() []*FailingAttempt {
@@ -4977,7 +5053,7 @@ type FailingAttempt struct {
 
 func (x *FailingAttempt) Reset() {
 	*x = FailingAttempt{}
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4989,7 +5065,7 @@ func (x *FailingAttempt) String() string {
 func (*FailingAttempt) ProtoMessage() {}
 
 func (x *FailingAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[55]
+	mi := &file_core_wire_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5002,7 +5078,7 @@ func (x *FailingAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailingAttempt.ProtoReflect.Descriptor instead.
 func (*FailingAttempt) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{55}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *FailingAttempt) GetJob() uint64 {
@@ -5036,7 +5112,7 @@ type ClaimNodes struct {
 
 func (x *ClaimNodes) Reset() {
 	*x = ClaimNodes{}
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5048,7 +5124,7 @@ func (x *ClaimNodes) String() string {
 func (*ClaimNodes) ProtoMessage() {}
 
 func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[56]
+	mi := &file_core_wire_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5061,7 +5137,7 @@ func (x *ClaimNodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimNodes.ProtoReflect.Descriptor instead.
 func (*ClaimNodes) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{56}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ClaimNodes) GetCheck() string {
@@ -5089,7 +5165,7 @@ type Forget struct {
 
 func (x *Forget) Reset() {
 	*x = Forget{}
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5101,7 +5177,7 @@ func (x *Forget) String() string {
 func (*Forget) ProtoMessage() {}
 
 func (x *Forget) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[57]
+	mi := &file_core_wire_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5114,7 +5190,7 @@ func (x *Forget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forget.ProtoReflect.Descriptor instead.
 func (*Forget) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{57}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Forget) GetEndedBefore() *timestamppb.Timestamp {
@@ -5148,7 +5224,7 @@ type ForgetCursor struct {
 
 func (x *ForgetCursor) Reset() {
 	*x = ForgetCursor{}
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5160,7 +5236,7 @@ func (x *ForgetCursor) String() string {
 func (*ForgetCursor) ProtoMessage() {}
 
 func (x *ForgetCursor) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[58]
+	mi := &file_core_wire_log_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5173,7 +5249,7 @@ func (x *ForgetCursor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetCursor.ProtoReflect.Descriptor instead.
 func (*ForgetCursor) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{58}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ForgetCursor) GetEndedAt() *timestamppb.Timestamp {
@@ -5198,7 +5274,7 @@ type ContinueBacklog struct {
 
 func (x *ContinueBacklog) Reset() {
 	*x = ContinueBacklog{}
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5210,7 +5286,7 @@ func (x *ContinueBacklog) String() string {
 func (*ContinueBacklog) ProtoMessage() {}
 
 func (x *ContinueBacklog) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[59]
+	mi := &file_core_wire_log_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5223,7 +5299,7 @@ func (x *ContinueBacklog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContinueBacklog.ProtoReflect.Descriptor instead.
 func (*ContinueBacklog) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{59}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
 }
 
 type RecordMail struct {
@@ -5236,7 +5312,7 @@ type RecordMail struct {
 
 func (x *RecordMail) Reset() {
 	*x = RecordMail{}
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5248,7 +5324,7 @@ func (x *RecordMail) String() string {
 func (*RecordMail) ProtoMessage() {}
 
 func (x *RecordMail) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[60]
+	mi := &file_core_wire_log_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5261,7 +5337,7 @@ func (x *RecordMail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordMail.ProtoReflect.Descriptor instead.
 func (*RecordMail) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{60}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RecordMail) GetIndex() uint64 {
@@ -5287,7 +5363,7 @@ type AnnounceMember struct {
 
 func (x *AnnounceMember) Reset() {
 	*x = AnnounceMember{}
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5299,7 +5375,7 @@ func (x *AnnounceMember) String() string {
 func (*AnnounceMember) ProtoMessage() {}
 
 func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[61]
+	mi := &file_core_wire_log_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5312,7 +5388,7 @@ func (x *AnnounceMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnnounceMember.ProtoReflect.Descriptor instead.
 func (*AnnounceMember) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{61}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *AnnounceMember) GetMember() *Member {
@@ -5338,7 +5414,7 @@ type RestoreState struct {
 
 func (x *RestoreState) Reset() {
 	*x = RestoreState{}
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5350,7 +5426,7 @@ func (x *RestoreState) String() string {
 func (*RestoreState) ProtoMessage() {}
 
 func (x *RestoreState) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[62]
+	mi := &file_core_wire_log_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5363,7 +5439,7 @@ func (x *RestoreState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreState.ProtoReflect.Descriptor instead.
 func (*RestoreState) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{62}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RestoreState) GetUpload() string {
@@ -5433,7 +5509,7 @@ type RecoverJobs struct {
 
 func (x *RecoverJobs) Reset() {
 	*x = RecoverJobs{}
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5445,7 +5521,7 @@ func (x *RecoverJobs) String() string {
 func (*RecoverJobs) ProtoMessage() {}
 
 func (x *RecoverJobs) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[63]
+	mi := &file_core_wire_log_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5458,7 +5534,7 @@ func (x *RecoverJobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverJobs.ProtoReflect.Descriptor instead.
 func (*RecoverJobs) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{63}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RecoverJobs) GetRecords() []byte {
@@ -5487,7 +5563,7 @@ type RecalledSuspension struct {
 
 func (x *RecalledSuspension) Reset() {
 	*x = RecalledSuspension{}
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5499,7 +5575,7 @@ func (x *RecalledSuspension) String() string {
 func (*RecalledSuspension) ProtoMessage() {}
 
 func (x *RecalledSuspension) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[64]
+	mi := &file_core_wire_log_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5512,7 +5588,7 @@ func (x *RecalledSuspension) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecalledSuspension.ProtoReflect.Descriptor instead.
 func (*RecalledSuspension) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{64}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RecalledSuspension) GetJob() uint64 {
@@ -5547,7 +5623,7 @@ type FormerAccount struct {
 
 func (x *FormerAccount) Reset() {
 	*x = FormerAccount{}
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5559,7 +5635,7 @@ func (x *FormerAccount) String() string {
 func (*FormerAccount) ProtoMessage() {}
 
 func (x *FormerAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[65]
+	mi := &file_core_wire_log_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5572,7 +5648,7 @@ func (x *FormerAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerAccount.ProtoReflect.Descriptor instead.
 func (*FormerAccount) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{65}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *FormerAccount) GetName() string {
@@ -5606,7 +5682,7 @@ type Rebuild struct {
 
 func (x *Rebuild) Reset() {
 	*x = Rebuild{}
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5618,7 +5694,7 @@ func (x *Rebuild) String() string {
 func (*Rebuild) ProtoMessage() {}
 
 func (x *Rebuild) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[66]
+	mi := &file_core_wire_log_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5631,7 +5707,7 @@ func (x *Rebuild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebuild.ProtoReflect.Descriptor instead.
 func (*Rebuild) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{66}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Rebuild) GetClusterId() string {
@@ -5706,7 +5782,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5718,7 +5794,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[67]
+	mi := &file_core_wire_log_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5731,7 +5807,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{67}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RecordBackup) GetHost() string {
@@ -5803,7 +5879,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5815,7 +5891,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[68]
+	mi := &file_core_wire_log_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5828,7 +5904,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{68}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *BackupStatus) GetIntervalNanoseconds() int64 {
@@ -5920,7 +5996,7 @@ type ReplaceSpec struct {
 
 func (x *ReplaceSpec) Reset() {
 	*x = ReplaceSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5932,7 +6008,7 @@ func (x *ReplaceSpec) String() string {
 func (*ReplaceSpec) ProtoMessage() {}
 
 func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[69]
+	mi := &file_core_wire_log_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5945,7 +6021,7 @@ func (x *ReplaceSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceSpec.ProtoReflect.Descriptor instead.
 func (*ReplaceSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{69}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ReplaceSpec) GetSpec() []byte {
@@ -5993,7 +6069,7 @@ type SnapshotLabel struct {
 
 func (x *SnapshotLabel) Reset() {
 	*x = SnapshotLabel{}
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6005,7 +6081,7 @@ func (x *SnapshotLabel) String() string {
 func (*SnapshotLabel) ProtoMessage() {}
 
 func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[70]
+	mi := &file_core_wire_log_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6018,7 +6094,7 @@ func (x *SnapshotLabel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotLabel.ProtoReflect.Descriptor instead.
 func (*SnapshotLabel) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{70}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SnapshotLabel) GetIndex() uint64 {
@@ -6127,7 +6203,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_core_wire_log_proto_msgTypes[71]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6139,7 +6215,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[71]
+	mi := &file_core_wire_log_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6152,7 +6228,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{71}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SnapshotRecord) GetKind() isSnapshotRecord_Kind {
@@ -6746,7 +6822,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_core_wire_log_proto_msgTypes[72]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6758,7 +6834,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[72]
+	mi := &file_core_wire_log_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6771,7 +6847,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{72}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SnapshotHeader) GetVersion() uint32 {
@@ -6909,7 +6985,7 @@ type StoredSpec struct {
 
 func (x *StoredSpec) Reset() {
 	*x = StoredSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[73]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6921,7 +6997,7 @@ func (x *StoredSpec) String() string {
 func (*StoredSpec) ProtoMessage() {}
 
 func (x *StoredSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[73]
+	mi := &file_core_wire_log_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6934,7 +7010,7 @@ func (x *StoredSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSpec.ProtoReflect.Descriptor instead.
 func (*StoredSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{73}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *StoredSpec) GetSpec() []byte {
@@ -7000,7 +7076,7 @@ type StoredCertificate struct {
 
 func (x *StoredCertificate) Reset() {
 	*x = StoredCertificate{}
-	mi := &file_core_wire_log_proto_msgTypes[74]
+	mi := &file_core_wire_log_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7012,7 +7088,7 @@ func (x *StoredCertificate) String() string {
 func (*StoredCertificate) ProtoMessage() {}
 
 func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[74]
+	mi := &file_core_wire_log_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7025,7 +7101,7 @@ func (x *StoredCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCertificate.ProtoReflect.Descriptor instead.
 func (*StoredCertificate) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{74}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *StoredCertificate) GetCertificate() *Certificate {
@@ -7063,7 +7139,6 @@ func (x *StoredCertificate) GetRetired() bool {
 	return false
 }
 
-// The agent process that was connected when its node was removed.
 // Work that an entry had no room for.
 type StoredTask struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7081,7 +7156,7 @@ type StoredTask struct {
 
 func (x *StoredTask) Reset() {
 	*x = StoredTask{}
-	mi := &file_core_wire_log_proto_msgTypes[75]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7093,7 +7168,7 @@ func (x *StoredTask) String() string {
 func (*StoredTask) ProtoMessage() {}
 
 func (x *StoredTask) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[75]
+	mi := &file_core_wire_log_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7106,7 +7181,7 @@ func (x *StoredTask) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredTask.ProtoReflect.Descriptor instead.
 func (*StoredTask) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{75}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *StoredTask) GetKind() uint32 {
@@ -7165,6 +7240,7 @@ func (x *StoredTask) GetCommands() [][]byte {
 	return nil
 }
 
+// The agent process that was connected when its node was removed.
 type StoredEviction struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
@@ -7175,7 +7251,7 @@ type StoredEviction struct {
 
 func (x *StoredEviction) Reset() {
 	*x = StoredEviction{}
-	mi := &file_core_wire_log_proto_msgTypes[76]
+	mi := &file_core_wire_log_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7187,7 +7263,7 @@ func (x *StoredEviction) String() string {
 func (*StoredEviction) ProtoMessage() {}
 
 func (x *StoredEviction) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[76]
+	mi := &file_core_wire_log_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7200,7 +7276,7 @@ func (x *StoredEviction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEviction.ProtoReflect.Descriptor instead.
 func (*StoredEviction) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{76}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *StoredEviction) GetNode() string {
@@ -7229,7 +7305,7 @@ type StoredSteps struct {
 
 func (x *StoredSteps) Reset() {
 	*x = StoredSteps{}
-	mi := &file_core_wire_log_proto_msgTypes[77]
+	mi := &file_core_wire_log_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7241,7 +7317,7 @@ func (x *StoredSteps) String() string {
 func (*StoredSteps) ProtoMessage() {}
 
 func (x *StoredSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[77]
+	mi := &file_core_wire_log_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7254,7 +7330,7 @@ func (x *StoredSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredSteps.ProtoReflect.Descriptor instead.
 func (*StoredSteps) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{77}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *StoredSteps) GetBatch() *StepBatch {
@@ -7293,7 +7369,7 @@ type StoredBill struct {
 
 func (x *StoredBill) Reset() {
 	*x = StoredBill{}
-	mi := &file_core_wire_log_proto_msgTypes[78]
+	mi := &file_core_wire_log_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7305,7 +7381,7 @@ func (x *StoredBill) String() string {
 func (*StoredBill) ProtoMessage() {}
 
 func (x *StoredBill) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[78]
+	mi := &file_core_wire_log_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7318,7 +7394,7 @@ func (x *StoredBill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBill.ProtoReflect.Descriptor instead.
 func (*StoredBill) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{78}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *StoredBill) GetAccount() string {
@@ -7377,7 +7453,7 @@ type StoredPayload struct {
 
 func (x *StoredPayload) Reset() {
 	*x = StoredPayload{}
-	mi := &file_core_wire_log_proto_msgTypes[79]
+	mi := &file_core_wire_log_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7389,7 +7465,7 @@ func (x *StoredPayload) String() string {
 func (*StoredPayload) ProtoMessage() {}
 
 func (x *StoredPayload) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[79]
+	mi := &file_core_wire_log_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7402,7 +7478,7 @@ func (x *StoredPayload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPayload.ProtoReflect.Descriptor instead.
 func (*StoredPayload) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{79}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *StoredPayload) GetJob() uint64 {
@@ -7452,7 +7528,7 @@ type StoredText struct {
 
 func (x *StoredText) Reset() {
 	*x = StoredText{}
-	mi := &file_core_wire_log_proto_msgTypes[80]
+	mi := &file_core_wire_log_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7464,7 +7540,7 @@ func (x *StoredText) String() string {
 func (*StoredText) ProtoMessage() {}
 
 func (x *StoredText) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[80]
+	mi := &file_core_wire_log_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7477,7 +7553,7 @@ func (x *StoredText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredText.ProtoReflect.Descriptor instead.
 func (*StoredText) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{80}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *StoredText) GetBase() uint64 {
@@ -7506,13 +7582,14 @@ type StoredRequest struct {
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	Jobs          []uint64               `protobuf:"varint,2,rep,packed,name=jobs,proto3" json:"jobs,omitempty"`
 	TimeUnixNano  int64                  `protobuf:"varint,3,opt,name=time_unix_nano,json=timeUnixNano,proto3" json:"time_unix_nano,omitempty"`
+	Incomplete    bool                   `protobuf:"varint,4,opt,name=incomplete,proto3" json:"incomplete,omitempty"` // its last command has not come
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StoredRequest) Reset() {
 	*x = StoredRequest{}
-	mi := &file_core_wire_log_proto_msgTypes[81]
+	mi := &file_core_wire_log_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7524,7 +7601,7 @@ func (x *StoredRequest) String() string {
 func (*StoredRequest) ProtoMessage() {}
 
 func (x *StoredRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[81]
+	mi := &file_core_wire_log_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7537,7 +7614,7 @@ func (x *StoredRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRequest.ProtoReflect.Descriptor instead.
 func (*StoredRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{81}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *StoredRequest) GetKey() string {
@@ -7561,6 +7638,13 @@ func (x *StoredRequest) GetTimeUnixNano() int64 {
 	return 0
 }
 
+func (x *StoredRequest) GetIncomplete() bool {
+	if x != nil {
+		return x.Incomplete
+	}
+	return false
+}
+
 // Ends the stream: a snapshot without it is truncated. Eight bytes follow it: the big-endian CRC-64/ECMA of all
 // preceding bytes.
 type SnapshotEnd struct {
@@ -7572,7 +7656,7 @@ type SnapshotEnd struct {
 
 func (x *SnapshotEnd) Reset() {
 	*x = SnapshotEnd{}
-	mi := &file_core_wire_log_proto_msgTypes[82]
+	mi := &file_core_wire_log_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7584,7 +7668,7 @@ func (x *SnapshotEnd) String() string {
 func (*SnapshotEnd) ProtoMessage() {}
 
 func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[82]
+	mi := &file_core_wire_log_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7597,7 +7681,7 @@ func (x *SnapshotEnd) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotEnd.ProtoReflect.Descriptor instead.
 func (*SnapshotEnd) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{82}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *SnapshotEnd) GetRecords() uint64 {
@@ -7618,7 +7702,7 @@ type EditSpec struct {
 
 func (x *EditSpec) Reset() {
 	*x = EditSpec{}
-	mi := &file_core_wire_log_proto_msgTypes[83]
+	mi := &file_core_wire_log_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7630,7 +7714,7 @@ func (x *EditSpec) String() string {
 func (*EditSpec) ProtoMessage() {}
 
 func (x *EditSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[83]
+	mi := &file_core_wire_log_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7643,7 +7727,7 @@ func (x *EditSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditSpec.ProtoReflect.Descriptor instead.
 func (*EditSpec) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{83}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *EditSpec) GetEdit() *SpecEdit {
@@ -7680,7 +7764,7 @@ type StoredEdit struct {
 
 func (x *StoredEdit) Reset() {
 	*x = StoredEdit{}
-	mi := &file_core_wire_log_proto_msgTypes[84]
+	mi := &file_core_wire_log_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7692,7 +7776,7 @@ func (x *StoredEdit) String() string {
 func (*StoredEdit) ProtoMessage() {}
 
 func (x *StoredEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[84]
+	mi := &file_core_wire_log_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7705,7 +7789,7 @@ func (x *StoredEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEdit.ProtoReflect.Descriptor instead.
 func (*StoredEdit) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{84}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *StoredEdit) GetBlock() *EditedBlock {
@@ -7749,7 +7833,7 @@ type ResetUsage struct {
 
 func (x *ResetUsage) Reset() {
 	*x = ResetUsage{}
-	mi := &file_core_wire_log_proto_msgTypes[85]
+	mi := &file_core_wire_log_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7761,7 +7845,7 @@ func (x *ResetUsage) String() string {
 func (*ResetUsage) ProtoMessage() {}
 
 func (x *ResetUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_log_proto_msgTypes[85]
+	mi := &file_core_wire_log_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7774,7 +7858,7 @@ func (x *ResetUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetUsage.ProtoReflect.Descriptor instead.
 func (*ResetUsage) Descriptor() ([]byte, []int) {
-	return file_core_wire_log_proto_rawDescGZIP(), []int{85}
+	return file_core_wire_log_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ResetUsage) GetAccount() string {
@@ -7821,7 +7905,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x0etime_unix_nano\x18\x01 \x01(\x03R\ftimeUnixNano\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\fR\bcommands\x12\x1a\n" +
 	"\brestores\x18\x03 \x01(\bR\brestores\x12#\n" +
-	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xa0\x1d\n" +
+	"\rfeature_level\x18\x04 \x01(\rR\ffeatureLevel\"\xf2\x1d\n" +
 	"\aCommand\x127\n" +
 	"\vsubmit_jobs\x18\x01 \x01(\v2\x14.rowel.v1.SubmitJobsH\x00R\n" +
 	"submitJobs\x127\n" +
@@ -7899,7 +7983,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\vrecord_mail\x18\xab\x01 \x01(\v2\x14.rowel.v1.RecordMailH\x00R\n" +
 	"recordMail\x12D\n" +
 	"\x0freport_failures\x18\xac\x01 \x01(\v2\x18.rowel.v1.ReportFailuresH\x00R\x0ereportFailures\x12G\n" +
-	"\x10continue_backlog\x18\xb4\x01 \x01(\v2\x19.rowel.v1.ContinueBacklogH\x00R\x0fcontinueBacklog\x12*\n" +
+	"\x10continue_backlog\x18\xb4\x01 \x01(\v2\x19.rowel.v1.ContinueBacklogH\x00R\x0fcontinueBacklog\x12P\n" +
+	"\x13withdraw_submission\x18\xb5\x01 \x01(\v2\x1c.rowel.v1.WithdrawSubmissionH\x00R\x12withdrawSubmission\x12*\n" +
 	"\x05event\x18P \x01(\v2\x14.rowel.v1.AuditEventR\x05event\x122\n" +
 	"\areceipt\x18Q \x01(\v2\x18.rowel.v1.ReceiptRequestR\areceipt\x12-\n" +
 	"\x06drafts\x18R \x03(\v2\x15.rowel.v1.ActionDraftR\x06draftsB\x06\n" +
@@ -7960,14 +8045,19 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\x12\x1f\n" +
 	"\vformer_user\x18\n" +
 	" \x01(\tR\n" +
-	"formerUser\"\xd0\x01\n" +
+	"formerUser\"\xfc\x01\n" +
 	"\n" +
 	"SubmitJobs\x12\x1f\n" +
 	"\vrequest_key\x18\x01 \x01(\tR\n" +
 	"requestKey\x12(\n" +
 	"\x04jobs\x18\x02 \x03(\v2\x14.rowel.v1.SubmissionR\x04jobs\x12J\n" +
 	"\x12repeated_variables\x18\x03 \x03(\v2\x1b.rowel.v1.RepeatedVariablesR\x11repeatedVariables\x12+\n" +
-	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\"3\n" +
+	"\x05state\x18\x14 \x03(\v2\x15.rowel.v1.StateChangeR\x05state\x12\x16\n" +
+	"\x06before\x18\x1e \x01(\rR\x06before\x12\x12\n" +
+	"\x04more\x18\x1f \x01(\bR\x04more\"5\n" +
+	"\x12WithdrawSubmission\x12\x1f\n" +
+	"\vrequest_key\x18\x01 \x01(\tR\n" +
+	"requestKey\"3\n" +
 	"\aIDRange\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\x04R\x04last\"\xd9\x04\n" +
@@ -8446,11 +8536,14 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"StoredText\x12\x12\n" +
 	"\x04base\x18\x01 \x01(\x04R\x04base\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x16\n" +
-	"\x06shared\x18\x03 \x01(\bR\x06shared\"[\n" +
+	"\x06shared\x18\x03 \x01(\bR\x06shared\"{\n" +
 	"\rStoredRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x12\n" +
 	"\x04jobs\x18\x02 \x03(\x04R\x04jobs\x12$\n" +
-	"\x0etime_unix_nano\x18\x03 \x01(\x03R\ftimeUnixNano\"'\n" +
+	"\x0etime_unix_nano\x18\x03 \x01(\x03R\ftimeUnixNano\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\x04 \x01(\bR\n" +
+	"incomplete\"'\n" +
 	"\vSnapshotEnd\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\"V\n" +
 	"\bEditSpec\x12&\n" +
@@ -8484,7 +8577,7 @@ func file_core_wire_log_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 87)
+	file_core_wire_log_proto_msgTypes = make([]protoimpl.MessageInfo, 88)
 	file_core_wire_log_proto_goTypes  = []any{
 		(*Entry)(nil),                 // 0: rowel.v1.Entry
 		(*Command)(nil),               // 1: rowel.v1.Command
@@ -8502,357 +8595,359 @@ var (
 		(*TableEntry)(nil),            // 13: rowel.v1.TableEntry
 		(*PutJobTable)(nil),           // 14: rowel.v1.PutJobTable
 		(*SubmitJobs)(nil),            // 15: rowel.v1.SubmitJobs
-		(*IDRange)(nil),               // 16: rowel.v1.IDRange
-		(*ExternalJob)(nil),           // 17: rowel.v1.ExternalJob
-		(*ExternalRequest)(nil),       // 18: rowel.v1.ExternalRequest
-		(*ImportLease)(nil),           // 19: rowel.v1.ImportLease
-		(*ExternalUsage)(nil),         // 20: rowel.v1.ExternalUsage
-		(*Adoption)(nil),              // 21: rowel.v1.Adoption
-		(*ElementHold)(nil),           // 22: rowel.v1.ElementHold
-		(*MoveJobs)(nil),              // 23: rowel.v1.MoveJobs
-		(*RepeatedVariables)(nil),     // 24: rowel.v1.RepeatedVariables
-		(*CancelJobs)(nil),            // 25: rowel.v1.CancelJobs
-		(*HoldJobs)(nil),              // 26: rowel.v1.HoldJobs
-		(*ReleaseJobs)(nil),           // 27: rowel.v1.ReleaseJobs
-		(*RequeueJobs)(nil),           // 28: rowel.v1.RequeueJobs
-		(*SuspendJobs)(nil),           // 29: rowel.v1.SuspendJobs
-		(*ResumeJobs)(nil),            // 30: rowel.v1.ResumeJobs
-		(*UpdateJobs)(nil),            // 31: rowel.v1.UpdateJobs
-		(*JobSize)(nil),               // 32: rowel.v1.JobSize
-		(*ApplyPlan)(nil),             // 33: rowel.v1.ApplyPlan
-		(*Accrual)(nil),               // 34: rowel.v1.Accrual
-		(*Promise)(nil),               // 35: rowel.v1.Promise
-		(*Preempt)(nil),               // 36: rowel.v1.Preempt
-		(*Start)(nil),                 // 37: rowel.v1.Start
-		(*SharedGPU)(nil),             // 38: rowel.v1.SharedGPU
-		(*NodeShare)(nil),             // 39: rowel.v1.NodeShare
-		(*Wait)(nil),                  // 40: rowel.v1.Wait
-		(*ReportJobs)(nil),            // 41: rowel.v1.ReportJobs
-		(*JobReport)(nil),             // 42: rowel.v1.JobReport
-		(*RecordSteps)(nil),           // 43: rowel.v1.RecordSteps
-		(*ReportUsage)(nil),           // 44: rowel.v1.ReportUsage
-		(*NodeUsage)(nil),             // 45: rowel.v1.NodeUsage
-		(*RegisterNode)(nil),          // 46: rowel.v1.RegisterNode
-		(*JobAttempt)(nil),            // 47: rowel.v1.JobAttempt
-		(*DrainNode)(nil),             // 48: rowel.v1.DrainNode
-		(*UpdateNodes)(nil),           // 49: rowel.v1.UpdateNodes
-		(*MarkNodes)(nil),             // 50: rowel.v1.MarkNodes
-		(*NodeMark)(nil),              // 51: rowel.v1.NodeMark
-		(*JudgeNodes)(nil),            // 52: rowel.v1.JudgeNodes
-		(*Judgement)(nil),             // 53: rowel.v1.Judgement
-		(*ReportFailures)(nil),        // 54: rowel.v1.ReportFailures
-		(*FailingAttempt)(nil),        // 55: rowel.v1.FailingAttempt
-		(*ClaimNodes)(nil),            // 56: rowel.v1.ClaimNodes
-		(*Forget)(nil),                // 57: rowel.v1.Forget
-		(*ForgetCursor)(nil),          // 58: rowel.v1.ForgetCursor
-		(*ContinueBacklog)(nil),       // 59: rowel.v1.ContinueBacklog
-		(*RecordMail)(nil),            // 60: rowel.v1.RecordMail
-		(*AnnounceMember)(nil),        // 61: rowel.v1.AnnounceMember
-		(*RestoreState)(nil),          // 62: rowel.v1.RestoreState
-		(*RecoverJobs)(nil),           // 63: rowel.v1.RecoverJobs
-		(*RecalledSuspension)(nil),    // 64: rowel.v1.RecalledSuspension
-		(*FormerAccount)(nil),         // 65: rowel.v1.FormerAccount
-		(*Rebuild)(nil),               // 66: rowel.v1.Rebuild
-		(*RecordBackup)(nil),          // 67: rowel.v1.RecordBackup
-		(*BackupStatus)(nil),          // 68: rowel.v1.BackupStatus
-		(*ReplaceSpec)(nil),           // 69: rowel.v1.ReplaceSpec
-		(*SnapshotLabel)(nil),         // 70: rowel.v1.SnapshotLabel
-		(*SnapshotRecord)(nil),        // 71: rowel.v1.SnapshotRecord
-		(*SnapshotHeader)(nil),        // 72: rowel.v1.SnapshotHeader
-		(*StoredSpec)(nil),            // 73: rowel.v1.StoredSpec
-		(*StoredCertificate)(nil),     // 74: rowel.v1.StoredCertificate
-		(*StoredTask)(nil),            // 75: rowel.v1.StoredTask
-		(*StoredEviction)(nil),        // 76: rowel.v1.StoredEviction
-		(*StoredSteps)(nil),           // 77: rowel.v1.StoredSteps
-		(*StoredBill)(nil),            // 78: rowel.v1.StoredBill
-		(*StoredPayload)(nil),         // 79: rowel.v1.StoredPayload
-		(*StoredText)(nil),            // 80: rowel.v1.StoredText
-		(*StoredRequest)(nil),         // 81: rowel.v1.StoredRequest
-		(*SnapshotEnd)(nil),           // 82: rowel.v1.SnapshotEnd
-		(*EditSpec)(nil),              // 83: rowel.v1.EditSpec
-		(*StoredEdit)(nil),            // 84: rowel.v1.StoredEdit
-		(*ResetUsage)(nil),            // 85: rowel.v1.ResetUsage
-		nil,                           // 86: rowel.v1.RegisterNode.LabelsEntry
-		(*BeginUpload)(nil),           // 87: rowel.v1.BeginUpload
-		(*UploadPiece)(nil),           // 88: rowel.v1.UploadPiece
-		(*InstallPlugin)(nil),         // 89: rowel.v1.InstallPlugin
-		(*RemovePlugin)(nil),          // 90: rowel.v1.RemovePlugin
-		(*ActivatePlugin)(nil),        // 91: rowel.v1.ActivatePlugin
-		(*DeactivatePlugin)(nil),      // 92: rowel.v1.DeactivatePlugin
-		(*RollbackPlugin)(nil),        // 93: rowel.v1.RollbackPlugin
-		(*ResetPlugin)(nil),           // 94: rowel.v1.ResetPlugin
-		(*SealSeeds)(nil),             // 95: rowel.v1.SealSeeds
-		(*PutFeed)(nil),               // 96: rowel.v1.PutFeed
-		(*RemoveFeed)(nil),            // 97: rowel.v1.RemoveFeed
-		(*ClearPluginState)(nil),      // 98: rowel.v1.ClearPluginState
-		(*ApplyActions)(nil),          // 99: rowel.v1.ApplyActions
-		(*FinishCalls)(nil),           // 100: rowel.v1.FinishCalls
-		(*RebootNodes)(nil),           // 101: rowel.v1.RebootNodes
-		(*WantNodes)(nil),             // 102: rowel.v1.WantNodes
-		(*PowerNodes)(nil),            // 103: rowel.v1.PowerNodes
-		(*ControlRuns)(nil),           // 104: rowel.v1.ControlRuns
-		(*ImportUsage)(nil),           // 105: rowel.v1.ImportUsage
-		(*PublishSettings)(nil),       // 106: rowel.v1.PublishSettings
-		(*AuditEvent)(nil),            // 107: rowel.v1.AuditEvent
-		(*ReceiptRequest)(nil),        // 108: rowel.v1.ReceiptRequest
-		(*Token)(nil),                 // 109: rowel.v1.Token
-		(*Certificate)(nil),           // 110: rowel.v1.Certificate
-		(*Revocation)(nil),            // 111: rowel.v1.Revocation
-		(*JobSpec)(nil),               // 112: rowel.v1.JobSpec
-		(*Payload)(nil),               // 113: rowel.v1.Payload
-		(*StateChange)(nil),           // 114: rowel.v1.StateChange
-		(*IndexRange)(nil),            // 115: rowel.v1.IndexRange
-		(*timestamppb.Timestamp)(nil), // 116: google.protobuf.Timestamp
-		(*JobRef)(nil),                // 117: rowel.v1.JobRef
-		(*JobFilter)(nil),             // 118: rowel.v1.JobFilter
-		(*SelectionCursor)(nil),       // 119: rowel.v1.SelectionCursor
-		(*JobSelection)(nil),          // 120: rowel.v1.JobSelection
-		(*JobChanges)(nil),            // 121: rowel.v1.JobChanges
-		(*CodedMessage)(nil),          // 122: rowel.v1.CodedMessage
-		JobState(0),                   // 123: rowel.v1.JobState
-		(*Usage)(nil),                 // 124: rowel.v1.Usage
-		(*Counters)(nil),              // 125: rowel.v1.Counters
-		(*Failure)(nil),               // 126: rowel.v1.Failure
-		(*StepRecord)(nil),            // 127: rowel.v1.StepRecord
-		(*Resources)(nil),             // 128: rowel.v1.Resources
-		(*Member)(nil),                // 129: rowel.v1.Member
-		(*Node)(nil),                  // 130: rowel.v1.Node
-		(*Job)(nil),                   // 131: rowel.v1.Job
-		(*Plugin)(nil),                // 132: rowel.v1.Plugin
-		(*PluginSlot)(nil),            // 133: rowel.v1.PluginSlot
-		(*PluginEvent)(nil),           // 134: rowel.v1.PluginEvent
-		(*StoredUpload)(nil),          // 135: rowel.v1.StoredUpload
-		(*StoredPiece)(nil),           // 136: rowel.v1.StoredPiece
-		(*StoredFeed)(nil),            // 137: rowel.v1.StoredFeed
-		(*PluginState)(nil),           // 138: rowel.v1.PluginState
-		(*StoredStateEntry)(nil),      // 139: rowel.v1.StoredStateEntry
-		(*EventCursor)(nil),           // 140: rowel.v1.EventCursor
-		(*EventBatch)(nil),            // 141: rowel.v1.EventBatch
-		(*CommandCall)(nil),           // 142: rowel.v1.CommandCall
-		(*Allowance)(nil),             // 143: rowel.v1.Allowance
-		(*Outage)(nil),                // 144: rowel.v1.Outage
-		(*StoredReceipt)(nil),         // 145: rowel.v1.StoredReceipt
-		(*SharedSettings)(nil),        // 146: rowel.v1.SharedSettings
-		(*StepBatch)(nil),             // 147: rowel.v1.StepBatch
-		(*SpecEdit)(nil),              // 148: rowel.v1.SpecEdit
-		(*EditedBlock)(nil),           // 149: rowel.v1.EditedBlock
+		(*WithdrawSubmission)(nil),    // 16: rowel.v1.WithdrawSubmission
+		(*IDRange)(nil),               // 17: rowel.v1.IDRange
+		(*ExternalJob)(nil),           // 18: rowel.v1.ExternalJob
+		(*ExternalRequest)(nil),       // 19: rowel.v1.ExternalRequest
+		(*ImportLease)(nil),           // 20: rowel.v1.ImportLease
+		(*ExternalUsage)(nil),         // 21: rowel.v1.ExternalUsage
+		(*Adoption)(nil),              // 22: rowel.v1.Adoption
+		(*ElementHold)(nil),           // 23: rowel.v1.ElementHold
+		(*MoveJobs)(nil),              // 24: rowel.v1.MoveJobs
+		(*RepeatedVariables)(nil),     // 25: rowel.v1.RepeatedVariables
+		(*CancelJobs)(nil),            // 26: rowel.v1.CancelJobs
+		(*HoldJobs)(nil),              // 27: rowel.v1.HoldJobs
+		(*ReleaseJobs)(nil),           // 28: rowel.v1.ReleaseJobs
+		(*RequeueJobs)(nil),           // 29: rowel.v1.RequeueJobs
+		(*SuspendJobs)(nil),           // 30: rowel.v1.SuspendJobs
+		(*ResumeJobs)(nil),            // 31: rowel.v1.ResumeJobs
+		(*UpdateJobs)(nil),            // 32: rowel.v1.UpdateJobs
+		(*JobSize)(nil),               // 33: rowel.v1.JobSize
+		(*ApplyPlan)(nil),             // 34: rowel.v1.ApplyPlan
+		(*Accrual)(nil),               // 35: rowel.v1.Accrual
+		(*Promise)(nil),               // 36: rowel.v1.Promise
+		(*Preempt)(nil),               // 37: rowel.v1.Preempt
+		(*Start)(nil),                 // 38: rowel.v1.Start
+		(*SharedGPU)(nil),             // 39: rowel.v1.SharedGPU
+		(*NodeShare)(nil),             // 40: rowel.v1.NodeShare
+		(*Wait)(nil),                  // 41: rowel.v1.Wait
+		(*ReportJobs)(nil),            // 42: rowel.v1.ReportJobs
+		(*JobReport)(nil),             // 43: rowel.v1.JobReport
+		(*RecordSteps)(nil),           // 44: rowel.v1.RecordSteps
+		(*ReportUsage)(nil),           // 45: rowel.v1.ReportUsage
+		(*NodeUsage)(nil),             // 46: rowel.v1.NodeUsage
+		(*RegisterNode)(nil),          // 47: rowel.v1.RegisterNode
+		(*JobAttempt)(nil),            // 48: rowel.v1.JobAttempt
+		(*DrainNode)(nil),             // 49: rowel.v1.DrainNode
+		(*UpdateNodes)(nil),           // 50: rowel.v1.UpdateNodes
+		(*MarkNodes)(nil),             // 51: rowel.v1.MarkNodes
+		(*NodeMark)(nil),              // 52: rowel.v1.NodeMark
+		(*JudgeNodes)(nil),            // 53: rowel.v1.JudgeNodes
+		(*Judgement)(nil),             // 54: rowel.v1.Judgement
+		(*ReportFailures)(nil),        // 55: rowel.v1.ReportFailures
+		(*FailingAttempt)(nil),        // 56: rowel.v1.FailingAttempt
+		(*ClaimNodes)(nil),            // 57: rowel.v1.ClaimNodes
+		(*Forget)(nil),                // 58: rowel.v1.Forget
+		(*ForgetCursor)(nil),          // 59: rowel.v1.ForgetCursor
+		(*ContinueBacklog)(nil),       // 60: rowel.v1.ContinueBacklog
+		(*RecordMail)(nil),            // 61: rowel.v1.RecordMail
+		(*AnnounceMember)(nil),        // 62: rowel.v1.AnnounceMember
+		(*RestoreState)(nil),          // 63: rowel.v1.RestoreState
+		(*RecoverJobs)(nil),           // 64: rowel.v1.RecoverJobs
+		(*RecalledSuspension)(nil),    // 65: rowel.v1.RecalledSuspension
+		(*FormerAccount)(nil),         // 66: rowel.v1.FormerAccount
+		(*Rebuild)(nil),               // 67: rowel.v1.Rebuild
+		(*RecordBackup)(nil),          // 68: rowel.v1.RecordBackup
+		(*BackupStatus)(nil),          // 69: rowel.v1.BackupStatus
+		(*ReplaceSpec)(nil),           // 70: rowel.v1.ReplaceSpec
+		(*SnapshotLabel)(nil),         // 71: rowel.v1.SnapshotLabel
+		(*SnapshotRecord)(nil),        // 72: rowel.v1.SnapshotRecord
+		(*SnapshotHeader)(nil),        // 73: rowel.v1.SnapshotHeader
+		(*StoredSpec)(nil),            // 74: rowel.v1.StoredSpec
+		(*StoredCertificate)(nil),     // 75: rowel.v1.StoredCertificate
+		(*StoredTask)(nil),            // 76: rowel.v1.StoredTask
+		(*StoredEviction)(nil),        // 77: rowel.v1.StoredEviction
+		(*StoredSteps)(nil),           // 78: rowel.v1.StoredSteps
+		(*StoredBill)(nil),            // 79: rowel.v1.StoredBill
+		(*StoredPayload)(nil),         // 80: rowel.v1.StoredPayload
+		(*StoredText)(nil),            // 81: rowel.v1.StoredText
+		(*StoredRequest)(nil),         // 82: rowel.v1.StoredRequest
+		(*SnapshotEnd)(nil),           // 83: rowel.v1.SnapshotEnd
+		(*EditSpec)(nil),              // 84: rowel.v1.EditSpec
+		(*StoredEdit)(nil),            // 85: rowel.v1.StoredEdit
+		(*ResetUsage)(nil),            // 86: rowel.v1.ResetUsage
+		nil,                           // 87: rowel.v1.RegisterNode.LabelsEntry
+		(*BeginUpload)(nil),           // 88: rowel.v1.BeginUpload
+		(*UploadPiece)(nil),           // 89: rowel.v1.UploadPiece
+		(*InstallPlugin)(nil),         // 90: rowel.v1.InstallPlugin
+		(*RemovePlugin)(nil),          // 91: rowel.v1.RemovePlugin
+		(*ActivatePlugin)(nil),        // 92: rowel.v1.ActivatePlugin
+		(*DeactivatePlugin)(nil),      // 93: rowel.v1.DeactivatePlugin
+		(*RollbackPlugin)(nil),        // 94: rowel.v1.RollbackPlugin
+		(*ResetPlugin)(nil),           // 95: rowel.v1.ResetPlugin
+		(*SealSeeds)(nil),             // 96: rowel.v1.SealSeeds
+		(*PutFeed)(nil),               // 97: rowel.v1.PutFeed
+		(*RemoveFeed)(nil),            // 98: rowel.v1.RemoveFeed
+		(*ClearPluginState)(nil),      // 99: rowel.v1.ClearPluginState
+		(*ApplyActions)(nil),          // 100: rowel.v1.ApplyActions
+		(*FinishCalls)(nil),           // 101: rowel.v1.FinishCalls
+		(*RebootNodes)(nil),           // 102: rowel.v1.RebootNodes
+		(*WantNodes)(nil),             // 103: rowel.v1.WantNodes
+		(*PowerNodes)(nil),            // 104: rowel.v1.PowerNodes
+		(*ControlRuns)(nil),           // 105: rowel.v1.ControlRuns
+		(*ImportUsage)(nil),           // 106: rowel.v1.ImportUsage
+		(*PublishSettings)(nil),       // 107: rowel.v1.PublishSettings
+		(*AuditEvent)(nil),            // 108: rowel.v1.AuditEvent
+		(*ReceiptRequest)(nil),        // 109: rowel.v1.ReceiptRequest
+		(*Token)(nil),                 // 110: rowel.v1.Token
+		(*Certificate)(nil),           // 111: rowel.v1.Certificate
+		(*Revocation)(nil),            // 112: rowel.v1.Revocation
+		(*JobSpec)(nil),               // 113: rowel.v1.JobSpec
+		(*Payload)(nil),               // 114: rowel.v1.Payload
+		(*StateChange)(nil),           // 115: rowel.v1.StateChange
+		(*IndexRange)(nil),            // 116: rowel.v1.IndexRange
+		(*timestamppb.Timestamp)(nil), // 117: google.protobuf.Timestamp
+		(*JobRef)(nil),                // 118: rowel.v1.JobRef
+		(*JobFilter)(nil),             // 119: rowel.v1.JobFilter
+		(*SelectionCursor)(nil),       // 120: rowel.v1.SelectionCursor
+		(*JobSelection)(nil),          // 121: rowel.v1.JobSelection
+		(*JobChanges)(nil),            // 122: rowel.v1.JobChanges
+		(*CodedMessage)(nil),          // 123: rowel.v1.CodedMessage
+		JobState(0),                   // 124: rowel.v1.JobState
+		(*Usage)(nil),                 // 125: rowel.v1.Usage
+		(*Counters)(nil),              // 126: rowel.v1.Counters
+		(*Failure)(nil),               // 127: rowel.v1.Failure
+		(*StepRecord)(nil),            // 128: rowel.v1.StepRecord
+		(*Resources)(nil),             // 129: rowel.v1.Resources
+		(*Member)(nil),                // 130: rowel.v1.Member
+		(*Node)(nil),                  // 131: rowel.v1.Node
+		(*Job)(nil),                   // 132: rowel.v1.Job
+		(*Plugin)(nil),                // 133: rowel.v1.Plugin
+		(*PluginSlot)(nil),            // 134: rowel.v1.PluginSlot
+		(*PluginEvent)(nil),           // 135: rowel.v1.PluginEvent
+		(*StoredUpload)(nil),          // 136: rowel.v1.StoredUpload
+		(*StoredPiece)(nil),           // 137: rowel.v1.StoredPiece
+		(*StoredFeed)(nil),            // 138: rowel.v1.StoredFeed
+		(*PluginState)(nil),           // 139: rowel.v1.PluginState
+		(*StoredStateEntry)(nil),      // 140: rowel.v1.StoredStateEntry
+		(*EventCursor)(nil),           // 141: rowel.v1.EventCursor
+		(*EventBatch)(nil),            // 142: rowel.v1.EventBatch
+		(*CommandCall)(nil),           // 143: rowel.v1.CommandCall
+		(*Allowance)(nil),             // 144: rowel.v1.Allowance
+		(*Outage)(nil),                // 145: rowel.v1.Outage
+		(*StoredReceipt)(nil),         // 146: rowel.v1.StoredReceipt
+		(*SharedSettings)(nil),        // 147: rowel.v1.SharedSettings
+		(*StepBatch)(nil),             // 148: rowel.v1.StepBatch
+		(*SpecEdit)(nil),              // 149: rowel.v1.SpecEdit
+		(*EditedBlock)(nil),           // 150: rowel.v1.EditedBlock
 	}
 )
 
 var file_core_wire_log_proto_depIdxs = []int32{
 	15,  // 0: rowel.v1.Command.submit_jobs:type_name -> rowel.v1.SubmitJobs
-	25,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
-	33,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
-	41,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
-	46,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
-	48,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
-	50,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
-	57,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
-	61,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
-	26,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
-	27,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
-	28,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
-	31,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
-	87,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
-	88,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
-	89,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
-	90,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
-	91,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
-	92,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
-	93,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
-	94,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
-	95,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
-	96,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
-	97,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
-	98,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
-	62,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
-	69,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
-	29,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
-	30,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
-	52,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
-	56,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
+	26,  // 1: rowel.v1.Command.cancel_jobs:type_name -> rowel.v1.CancelJobs
+	34,  // 2: rowel.v1.Command.apply_plan:type_name -> rowel.v1.ApplyPlan
+	42,  // 3: rowel.v1.Command.report_jobs:type_name -> rowel.v1.ReportJobs
+	47,  // 4: rowel.v1.Command.register_node:type_name -> rowel.v1.RegisterNode
+	49,  // 5: rowel.v1.Command.drain_node:type_name -> rowel.v1.DrainNode
+	51,  // 6: rowel.v1.Command.mark_nodes:type_name -> rowel.v1.MarkNodes
+	58,  // 7: rowel.v1.Command.forget:type_name -> rowel.v1.Forget
+	62,  // 8: rowel.v1.Command.announce_member:type_name -> rowel.v1.AnnounceMember
+	27,  // 9: rowel.v1.Command.hold_jobs:type_name -> rowel.v1.HoldJobs
+	28,  // 10: rowel.v1.Command.release_jobs:type_name -> rowel.v1.ReleaseJobs
+	29,  // 11: rowel.v1.Command.requeue_jobs:type_name -> rowel.v1.RequeueJobs
+	32,  // 12: rowel.v1.Command.update_jobs:type_name -> rowel.v1.UpdateJobs
+	88,  // 13: rowel.v1.Command.begin_upload:type_name -> rowel.v1.BeginUpload
+	89,  // 14: rowel.v1.Command.upload_piece:type_name -> rowel.v1.UploadPiece
+	90,  // 15: rowel.v1.Command.install_plugin:type_name -> rowel.v1.InstallPlugin
+	91,  // 16: rowel.v1.Command.remove_plugin:type_name -> rowel.v1.RemovePlugin
+	92,  // 17: rowel.v1.Command.activate_plugin:type_name -> rowel.v1.ActivatePlugin
+	93,  // 18: rowel.v1.Command.deactivate_plugin:type_name -> rowel.v1.DeactivatePlugin
+	94,  // 19: rowel.v1.Command.rollback_plugin:type_name -> rowel.v1.RollbackPlugin
+	95,  // 20: rowel.v1.Command.reset_plugin:type_name -> rowel.v1.ResetPlugin
+	96,  // 21: rowel.v1.Command.seal_seeds:type_name -> rowel.v1.SealSeeds
+	97,  // 22: rowel.v1.Command.put_feed:type_name -> rowel.v1.PutFeed
+	98,  // 23: rowel.v1.Command.remove_feed:type_name -> rowel.v1.RemoveFeed
+	99,  // 24: rowel.v1.Command.clear_plugin_state:type_name -> rowel.v1.ClearPluginState
+	63,  // 25: rowel.v1.Command.restore_state:type_name -> rowel.v1.RestoreState
+	70,  // 26: rowel.v1.Command.replace_spec:type_name -> rowel.v1.ReplaceSpec
+	30,  // 27: rowel.v1.Command.suspend_jobs:type_name -> rowel.v1.SuspendJobs
+	31,  // 28: rowel.v1.Command.resume_jobs:type_name -> rowel.v1.ResumeJobs
+	53,  // 29: rowel.v1.Command.judge_nodes:type_name -> rowel.v1.JudgeNodes
+	57,  // 30: rowel.v1.Command.claim_nodes:type_name -> rowel.v1.ClaimNodes
 	3,   // 31: rowel.v1.Command.create_token:type_name -> rowel.v1.CreateToken
 	4,   // 32: rowel.v1.Command.revoke_token:type_name -> rowel.v1.RevokeToken
 	5,   // 33: rowel.v1.Command.redeem_token:type_name -> rowel.v1.RedeemToken
 	10,  // 34: rowel.v1.Command.record_events:type_name -> rowel.v1.RecordEvents
-	44,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
-	43,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
+	45,  // 35: rowel.v1.Command.report_usage:type_name -> rowel.v1.ReportUsage
+	44,  // 36: rowel.v1.Command.record_steps:type_name -> rowel.v1.RecordSteps
 	6,   // 37: rowel.v1.Command.record_certificate:type_name -> rowel.v1.RecordCertificate
 	7,   // 38: rowel.v1.Command.enrol_agent:type_name -> rowel.v1.EnrolAgent
 	8,   // 39: rowel.v1.Command.revoke_certificates:type_name -> rowel.v1.RevokeCertificates
 	9,   // 40: rowel.v1.Command.remove_nodes:type_name -> rowel.v1.RemoveNodes
-	99,  // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
-	100, // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
-	101, // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
-	102, // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
-	83,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
-	85,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
-	103, // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
-	104, // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
-	23,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
-	105, // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
+	100, // 41: rowel.v1.Command.apply_actions:type_name -> rowel.v1.ApplyActions
+	101, // 42: rowel.v1.Command.finish_calls:type_name -> rowel.v1.FinishCalls
+	102, // 43: rowel.v1.Command.reboot_nodes:type_name -> rowel.v1.RebootNodes
+	103, // 44: rowel.v1.Command.want_nodes:type_name -> rowel.v1.WantNodes
+	84,  // 45: rowel.v1.Command.edit_spec:type_name -> rowel.v1.EditSpec
+	86,  // 46: rowel.v1.Command.reset_usage:type_name -> rowel.v1.ResetUsage
+	104, // 47: rowel.v1.Command.power_nodes:type_name -> rowel.v1.PowerNodes
+	105, // 48: rowel.v1.Command.control_runs:type_name -> rowel.v1.ControlRuns
+	24,  // 49: rowel.v1.Command.move_jobs:type_name -> rowel.v1.MoveJobs
+	106, // 50: rowel.v1.Command.import_usage:type_name -> rowel.v1.ImportUsage
 	14,  // 51: rowel.v1.Command.put_job_table:type_name -> rowel.v1.PutJobTable
-	63,  // 52: rowel.v1.Command.recover_jobs:type_name -> rowel.v1.RecoverJobs
-	67,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
-	49,  // 54: rowel.v1.Command.update_nodes:type_name -> rowel.v1.UpdateNodes
-	106, // 55: rowel.v1.Command.publish_settings:type_name -> rowel.v1.PublishSettings
-	60,  // 56: rowel.v1.Command.record_mail:type_name -> rowel.v1.RecordMail
-	54,  // 57: rowel.v1.Command.report_failures:type_name -> rowel.v1.ReportFailures
-	59,  // 58: rowel.v1.Command.continue_backlog:type_name -> rowel.v1.ContinueBacklog
-	107, // 59: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
-	108, // 60: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
-	2,   // 61: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
-	31,  // 62: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
-	11,  // 63: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
-	109, // 64: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
-	110, // 65: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
-	110, // 66: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
-	110, // 67: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
-	111, // 68: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
-	107, // 69: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
-	112, // 70: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
-	113, // 71: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
-	13,  // 72: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
-	11,  // 73: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
-	12,  // 74: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
-	114, // 75: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
-	11,  // 76: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
-	24,  // 77: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
-	114, // 78: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
-	115, // 79: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
-	115, // 80: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
-	115, // 81: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
-	115, // 82: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
-	116, // 83: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
-	115, // 84: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
-	116, // 85: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
-	20,  // 86: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
-	18,  // 87: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
-	115, // 88: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
-	116, // 89: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
-	116, // 90: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
-	116, // 91: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
-	116, // 92: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
-	17,  // 93: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
-	11,  // 94: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
-	22,  // 95: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
-	116, // 96: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
-	17,  // 97: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
-	21,  // 98: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
-	17,  // 99: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
-	117, // 100: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
-	118, // 101: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
-	115, // 102: rowel.v1.CancelJobs.elements:type_name -> rowel.v1.IndexRange
-	119, // 103: rowel.v1.CancelJobs.from:type_name -> rowel.v1.SelectionCursor
-	120, // 104: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
-	120, // 105: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
-	120, // 106: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
-	120, // 107: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
-	120, // 108: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
-	114, // 109: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
-	120, // 110: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
-	121, // 111: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
-	32,  // 112: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
-	37,  // 113: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
-	40,  // 114: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
-	36,  // 115: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
-	35,  // 116: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
-	114, // 117: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
-	34,  // 118: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
-	116, // 119: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
-	39,  // 120: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
-	37,  // 121: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
-	39,  // 122: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
-	38,  // 123: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
-	122, // 124: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
-	42,  // 125: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
-	123, // 126: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
-	116, // 127: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
-	124, // 128: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
-	125, // 129: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
-	126, // 130: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
-	127, // 131: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
-	45,  // 132: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
-	45,  // 133: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
-	124, // 134: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
-	125, // 135: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
-	86,  // 136: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
-	128, // 137: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
-	47,  // 138: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
-	51,  // 139: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
-	116, // 140: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
-	53,  // 141: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
-	55,  // 142: rowel.v1.ReportFailures.attempts:type_name -> rowel.v1.FailingAttempt
-	126, // 143: rowel.v1.FailingAttempt.failure:type_name -> rowel.v1.Failure
-	116, // 144: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
-	58,  // 145: rowel.v1.Forget.from:type_name -> rowel.v1.ForgetCursor
-	116, // 146: rowel.v1.ForgetCursor.ended_at:type_name -> google.protobuf.Timestamp
-	116, // 147: rowel.v1.RecordMail.until:type_name -> google.protobuf.Timestamp
-	129, // 148: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
-	64,  // 149: rowel.v1.RecoverJobs.suspensions:type_name -> rowel.v1.RecalledSuspension
-	116, // 150: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
-	116, // 151: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
-	116, // 152: rowel.v1.Rebuild.at:type_name -> google.protobuf.Timestamp
-	116, // 153: rowel.v1.Rebuild.first_at:type_name -> google.protobuf.Timestamp
-	66,  // 154: rowel.v1.Rebuild.previous:type_name -> rowel.v1.Rebuild
-	116, // 155: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
-	116, // 156: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
-	116, // 157: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
-	116, // 158: rowel.v1.BackupStatus.lacked_at:type_name -> google.protobuf.Timestamp
-	72,  // 159: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
-	129, // 160: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
-	73,  // 161: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
-	78,  // 162: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
-	130, // 163: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
-	131, // 164: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
-	131, // 165: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
-	79,  // 166: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
-	81,  // 167: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
-	132, // 168: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
-	133, // 169: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
-	134, // 170: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
-	135, // 171: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
-	136, // 172: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
-	109, // 173: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
-	107, // 174: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
-	35,  // 175: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
-	137, // 176: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
-	138, // 177: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
-	139, // 178: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
-	77,  // 179: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
-	74,  // 180: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
-	111, // 181: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
-	76,  // 182: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
-	140, // 183: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
-	141, // 184: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
-	142, // 185: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
-	143, // 186: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
-	84,  // 187: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
-	144, // 188: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
-	145, // 189: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
-	142, // 190: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
-	17,  // 191: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
-	144, // 192: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
-	12,  // 193: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
-	75,  // 194: rowel.v1.SnapshotRecord.task:type_name -> rowel.v1.StoredTask
-	82,  // 195: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
-	16,  // 196: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
-	66,  // 197: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
-	68,  // 198: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
-	19,  // 199: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
-	146, // 200: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
-	65,  // 201: rowel.v1.SnapshotHeader.former_accounts:type_name -> rowel.v1.FormerAccount
-	110, // 202: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
-	147, // 203: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
-	113, // 204: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
-	80,  // 205: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
-	148, // 206: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
-	149, // 207: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
-	208, // [208:208] is the sub-list for method output_type
-	208, // [208:208] is the sub-list for method input_type
-	208, // [208:208] is the sub-list for extension type_name
-	208, // [208:208] is the sub-list for extension extendee
-	0,   // [0:208] is the sub-list for field type_name
+	64,  // 52: rowel.v1.Command.recover_jobs:type_name -> rowel.v1.RecoverJobs
+	68,  // 53: rowel.v1.Command.record_backup:type_name -> rowel.v1.RecordBackup
+	50,  // 54: rowel.v1.Command.update_nodes:type_name -> rowel.v1.UpdateNodes
+	107, // 55: rowel.v1.Command.publish_settings:type_name -> rowel.v1.PublishSettings
+	61,  // 56: rowel.v1.Command.record_mail:type_name -> rowel.v1.RecordMail
+	55,  // 57: rowel.v1.Command.report_failures:type_name -> rowel.v1.ReportFailures
+	60,  // 58: rowel.v1.Command.continue_backlog:type_name -> rowel.v1.ContinueBacklog
+	16,  // 59: rowel.v1.Command.withdraw_submission:type_name -> rowel.v1.WithdrawSubmission
+	108, // 60: rowel.v1.Command.event:type_name -> rowel.v1.AuditEvent
+	109, // 61: rowel.v1.Command.receipt:type_name -> rowel.v1.ReceiptRequest
+	2,   // 62: rowel.v1.Command.drafts:type_name -> rowel.v1.ActionDraft
+	32,  // 63: rowel.v1.ActionDraft.update:type_name -> rowel.v1.UpdateJobs
+	11,  // 64: rowel.v1.ActionDraft.submit:type_name -> rowel.v1.Submission
+	110, // 65: rowel.v1.CreateToken.token:type_name -> rowel.v1.Token
+	111, // 66: rowel.v1.RecordCertificate.certificate:type_name -> rowel.v1.Certificate
+	111, // 67: rowel.v1.RecordCertificate.previous:type_name -> rowel.v1.Certificate
+	111, // 68: rowel.v1.EnrolAgent.certificate:type_name -> rowel.v1.Certificate
+	112, // 69: rowel.v1.RevokeCertificates.revocations:type_name -> rowel.v1.Revocation
+	108, // 70: rowel.v1.RecordEvents.events:type_name -> rowel.v1.AuditEvent
+	113, // 71: rowel.v1.Submission.spec:type_name -> rowel.v1.JobSpec
+	114, // 72: rowel.v1.Submission.payload:type_name -> rowel.v1.Payload
+	13,  // 73: rowel.v1.JobTable.entries:type_name -> rowel.v1.TableEntry
+	11,  // 74: rowel.v1.TableEntry.submission:type_name -> rowel.v1.Submission
+	12,  // 75: rowel.v1.PutJobTable.table:type_name -> rowel.v1.JobTable
+	115, // 76: rowel.v1.PutJobTable.state:type_name -> rowel.v1.StateChange
+	11,  // 77: rowel.v1.SubmitJobs.jobs:type_name -> rowel.v1.Submission
+	25,  // 78: rowel.v1.SubmitJobs.repeated_variables:type_name -> rowel.v1.RepeatedVariables
+	115, // 79: rowel.v1.SubmitJobs.state:type_name -> rowel.v1.StateChange
+	116, // 80: rowel.v1.ExternalJob.pending:type_name -> rowel.v1.IndexRange
+	116, // 81: rowel.v1.ExternalJob.running:type_name -> rowel.v1.IndexRange
+	116, // 82: rowel.v1.ExternalJob.completed:type_name -> rowel.v1.IndexRange
+	116, // 83: rowel.v1.ExternalJob.failed:type_name -> rowel.v1.IndexRange
+	117, // 84: rowel.v1.ExternalJob.started_at:type_name -> google.protobuf.Timestamp
+	116, // 85: rowel.v1.ExternalJob.moved:type_name -> rowel.v1.IndexRange
+	117, // 86: rowel.v1.ExternalJob.submitted_at:type_name -> google.protobuf.Timestamp
+	21,  // 87: rowel.v1.ExternalJob.usage:type_name -> rowel.v1.ExternalUsage
+	19,  // 88: rowel.v1.ExternalJob.request:type_name -> rowel.v1.ExternalRequest
+	116, // 89: rowel.v1.ExternalJob.cancelled:type_name -> rowel.v1.IndexRange
+	117, // 90: rowel.v1.ExternalRequest.submitted_at:type_name -> google.protobuf.Timestamp
+	117, // 91: rowel.v1.ImportLease.until:type_name -> google.protobuf.Timestamp
+	117, // 92: rowel.v1.ExternalUsage.started_at:type_name -> google.protobuf.Timestamp
+	117, // 93: rowel.v1.ExternalUsage.ends_at:type_name -> google.protobuf.Timestamp
+	18,  // 94: rowel.v1.Adoption.job:type_name -> rowel.v1.ExternalJob
+	11,  // 95: rowel.v1.Adoption.parts:type_name -> rowel.v1.Submission
+	23,  // 96: rowel.v1.Adoption.holds:type_name -> rowel.v1.ElementHold
+	117, // 97: rowel.v1.Adoption.age_from:type_name -> google.protobuf.Timestamp
+	18,  // 98: rowel.v1.MoveJobs.report:type_name -> rowel.v1.ExternalJob
+	22,  // 99: rowel.v1.MoveJobs.adopt:type_name -> rowel.v1.Adoption
+	18,  // 100: rowel.v1.MoveJobs.return:type_name -> rowel.v1.ExternalJob
+	118, // 101: rowel.v1.CancelJobs.refs:type_name -> rowel.v1.JobRef
+	119, // 102: rowel.v1.CancelJobs.filter:type_name -> rowel.v1.JobFilter
+	116, // 103: rowel.v1.CancelJobs.elements:type_name -> rowel.v1.IndexRange
+	120, // 104: rowel.v1.CancelJobs.from:type_name -> rowel.v1.SelectionCursor
+	121, // 105: rowel.v1.HoldJobs.jobs:type_name -> rowel.v1.JobSelection
+	121, // 106: rowel.v1.ReleaseJobs.jobs:type_name -> rowel.v1.JobSelection
+	121, // 107: rowel.v1.RequeueJobs.jobs:type_name -> rowel.v1.JobSelection
+	121, // 108: rowel.v1.SuspendJobs.jobs:type_name -> rowel.v1.JobSelection
+	121, // 109: rowel.v1.ResumeJobs.jobs:type_name -> rowel.v1.JobSelection
+	115, // 110: rowel.v1.UpdateJobs.state:type_name -> rowel.v1.StateChange
+	121, // 111: rowel.v1.UpdateJobs.jobs:type_name -> rowel.v1.JobSelection
+	122, // 112: rowel.v1.UpdateJobs.changes:type_name -> rowel.v1.JobChanges
+	33,  // 113: rowel.v1.UpdateJobs.size:type_name -> rowel.v1.JobSize
+	38,  // 114: rowel.v1.ApplyPlan.starts:type_name -> rowel.v1.Start
+	41,  // 115: rowel.v1.ApplyPlan.waits:type_name -> rowel.v1.Wait
+	37,  // 116: rowel.v1.ApplyPlan.preempts:type_name -> rowel.v1.Preempt
+	36,  // 117: rowel.v1.ApplyPlan.promises:type_name -> rowel.v1.Promise
+	115, // 118: rowel.v1.ApplyPlan.state:type_name -> rowel.v1.StateChange
+	35,  // 119: rowel.v1.ApplyPlan.accruals:type_name -> rowel.v1.Accrual
+	117, // 120: rowel.v1.Promise.at:type_name -> google.protobuf.Timestamp
+	40,  // 121: rowel.v1.Promise.shares:type_name -> rowel.v1.NodeShare
+	38,  // 122: rowel.v1.Preempt.start:type_name -> rowel.v1.Start
+	40,  // 123: rowel.v1.Start.shares:type_name -> rowel.v1.NodeShare
+	39,  // 124: rowel.v1.Start.gpus:type_name -> rowel.v1.SharedGPU
+	123, // 125: rowel.v1.Wait.coded:type_name -> rowel.v1.CodedMessage
+	43,  // 126: rowel.v1.ReportJobs.reports:type_name -> rowel.v1.JobReport
+	124, // 127: rowel.v1.JobReport.state:type_name -> rowel.v1.JobState
+	117, // 128: rowel.v1.JobReport.ended_at:type_name -> google.protobuf.Timestamp
+	125, // 129: rowel.v1.JobReport.usage:type_name -> rowel.v1.Usage
+	126, // 130: rowel.v1.JobReport.counters:type_name -> rowel.v1.Counters
+	127, // 131: rowel.v1.JobReport.failure:type_name -> rowel.v1.Failure
+	128, // 132: rowel.v1.RecordSteps.steps:type_name -> rowel.v1.StepRecord
+	46,  // 133: rowel.v1.ReportUsage.nodes:type_name -> rowel.v1.NodeUsage
+	46,  // 134: rowel.v1.ReportUsage.cleared:type_name -> rowel.v1.NodeUsage
+	125, // 135: rowel.v1.NodeUsage.usage:type_name -> rowel.v1.Usage
+	126, // 136: rowel.v1.NodeUsage.counters:type_name -> rowel.v1.Counters
+	87,  // 137: rowel.v1.RegisterNode.labels:type_name -> rowel.v1.RegisterNode.LabelsEntry
+	129, // 138: rowel.v1.RegisterNode.capacity:type_name -> rowel.v1.Resources
+	48,  // 139: rowel.v1.RegisterNode.spooled:type_name -> rowel.v1.JobAttempt
+	52,  // 140: rowel.v1.MarkNodes.marks:type_name -> rowel.v1.NodeMark
+	117, // 141: rowel.v1.NodeMark.heard_at:type_name -> google.protobuf.Timestamp
+	54,  // 142: rowel.v1.JudgeNodes.judgements:type_name -> rowel.v1.Judgement
+	56,  // 143: rowel.v1.ReportFailures.attempts:type_name -> rowel.v1.FailingAttempt
+	127, // 144: rowel.v1.FailingAttempt.failure:type_name -> rowel.v1.Failure
+	117, // 145: rowel.v1.Forget.ended_before:type_name -> google.protobuf.Timestamp
+	59,  // 146: rowel.v1.Forget.from:type_name -> rowel.v1.ForgetCursor
+	117, // 147: rowel.v1.ForgetCursor.ended_at:type_name -> google.protobuf.Timestamp
+	117, // 148: rowel.v1.RecordMail.until:type_name -> google.protobuf.Timestamp
+	130, // 149: rowel.v1.AnnounceMember.member:type_name -> rowel.v1.Member
+	65,  // 150: rowel.v1.RecoverJobs.suspensions:type_name -> rowel.v1.RecalledSuspension
+	117, // 151: rowel.v1.Rebuild.saved_at:type_name -> google.protobuf.Timestamp
+	117, // 152: rowel.v1.Rebuild.wait_until:type_name -> google.protobuf.Timestamp
+	117, // 153: rowel.v1.Rebuild.at:type_name -> google.protobuf.Timestamp
+	117, // 154: rowel.v1.Rebuild.first_at:type_name -> google.protobuf.Timestamp
+	67,  // 155: rowel.v1.Rebuild.previous:type_name -> rowel.v1.Rebuild
+	117, // 156: rowel.v1.BackupStatus.saved_at:type_name -> google.protobuf.Timestamp
+	117, // 157: rowel.v1.BackupStatus.failed_at:type_name -> google.protobuf.Timestamp
+	117, // 158: rowel.v1.BackupStatus.shrunk_at:type_name -> google.protobuf.Timestamp
+	117, // 159: rowel.v1.BackupStatus.lacked_at:type_name -> google.protobuf.Timestamp
+	73,  // 160: rowel.v1.SnapshotRecord.header:type_name -> rowel.v1.SnapshotHeader
+	130, // 161: rowel.v1.SnapshotRecord.member:type_name -> rowel.v1.Member
+	74,  // 162: rowel.v1.SnapshotRecord.spec:type_name -> rowel.v1.StoredSpec
+	79,  // 163: rowel.v1.SnapshotRecord.bill:type_name -> rowel.v1.StoredBill
+	131, // 164: rowel.v1.SnapshotRecord.node:type_name -> rowel.v1.Node
+	132, // 165: rowel.v1.SnapshotRecord.job:type_name -> rowel.v1.Job
+	132, // 166: rowel.v1.SnapshotRecord.ended_attempt:type_name -> rowel.v1.Job
+	80,  // 167: rowel.v1.SnapshotRecord.payload:type_name -> rowel.v1.StoredPayload
+	82,  // 168: rowel.v1.SnapshotRecord.request:type_name -> rowel.v1.StoredRequest
+	133, // 169: rowel.v1.SnapshotRecord.plugin:type_name -> rowel.v1.Plugin
+	134, // 170: rowel.v1.SnapshotRecord.plugin_slot:type_name -> rowel.v1.PluginSlot
+	135, // 171: rowel.v1.SnapshotRecord.plugin_event:type_name -> rowel.v1.PluginEvent
+	136, // 172: rowel.v1.SnapshotRecord.upload:type_name -> rowel.v1.StoredUpload
+	137, // 173: rowel.v1.SnapshotRecord.piece:type_name -> rowel.v1.StoredPiece
+	110, // 174: rowel.v1.SnapshotRecord.token:type_name -> rowel.v1.Token
+	108, // 175: rowel.v1.SnapshotRecord.event:type_name -> rowel.v1.AuditEvent
+	36,  // 176: rowel.v1.SnapshotRecord.promise:type_name -> rowel.v1.Promise
+	138, // 177: rowel.v1.SnapshotRecord.feed:type_name -> rowel.v1.StoredFeed
+	139, // 178: rowel.v1.SnapshotRecord.plugin_state:type_name -> rowel.v1.PluginState
+	140, // 179: rowel.v1.SnapshotRecord.state_entry:type_name -> rowel.v1.StoredStateEntry
+	78,  // 180: rowel.v1.SnapshotRecord.steps:type_name -> rowel.v1.StoredSteps
+	75,  // 181: rowel.v1.SnapshotRecord.certificate:type_name -> rowel.v1.StoredCertificate
+	112, // 182: rowel.v1.SnapshotRecord.revocation:type_name -> rowel.v1.Revocation
+	77,  // 183: rowel.v1.SnapshotRecord.eviction:type_name -> rowel.v1.StoredEviction
+	141, // 184: rowel.v1.SnapshotRecord.cursor:type_name -> rowel.v1.EventCursor
+	142, // 185: rowel.v1.SnapshotRecord.batch:type_name -> rowel.v1.EventBatch
+	143, // 186: rowel.v1.SnapshotRecord.call:type_name -> rowel.v1.CommandCall
+	144, // 187: rowel.v1.SnapshotRecord.allowance:type_name -> rowel.v1.Allowance
+	85,  // 188: rowel.v1.SnapshotRecord.edit:type_name -> rowel.v1.StoredEdit
+	145, // 189: rowel.v1.SnapshotRecord.outage:type_name -> rowel.v1.Outage
+	146, // 190: rowel.v1.SnapshotRecord.receipt:type_name -> rowel.v1.StoredReceipt
+	143, // 191: rowel.v1.SnapshotRecord.ended_call:type_name -> rowel.v1.CommandCall
+	18,  // 192: rowel.v1.SnapshotRecord.external_job:type_name -> rowel.v1.ExternalJob
+	145, // 193: rowel.v1.SnapshotRecord.pending_drain:type_name -> rowel.v1.Outage
+	12,  // 194: rowel.v1.SnapshotRecord.job_table:type_name -> rowel.v1.JobTable
+	76,  // 195: rowel.v1.SnapshotRecord.task:type_name -> rowel.v1.StoredTask
+	83,  // 196: rowel.v1.SnapshotRecord.end:type_name -> rowel.v1.SnapshotEnd
+	17,  // 197: rowel.v1.SnapshotHeader.skipped:type_name -> rowel.v1.IDRange
+	67,  // 198: rowel.v1.SnapshotHeader.rebuild:type_name -> rowel.v1.Rebuild
+	69,  // 199: rowel.v1.SnapshotHeader.backup:type_name -> rowel.v1.BackupStatus
+	20,  // 200: rowel.v1.SnapshotHeader.import_lease:type_name -> rowel.v1.ImportLease
+	147, // 201: rowel.v1.SnapshotHeader.shared_settings:type_name -> rowel.v1.SharedSettings
+	66,  // 202: rowel.v1.SnapshotHeader.former_accounts:type_name -> rowel.v1.FormerAccount
+	111, // 203: rowel.v1.StoredCertificate.certificate:type_name -> rowel.v1.Certificate
+	148, // 204: rowel.v1.StoredSteps.batch:type_name -> rowel.v1.StepBatch
+	114, // 205: rowel.v1.StoredPayload.payload:type_name -> rowel.v1.Payload
+	81,  // 206: rowel.v1.StoredPayload.fields:type_name -> rowel.v1.StoredText
+	149, // 207: rowel.v1.EditSpec.edit:type_name -> rowel.v1.SpecEdit
+	150, // 208: rowel.v1.StoredEdit.block:type_name -> rowel.v1.EditedBlock
+	209, // [209:209] is the sub-list for method output_type
+	209, // [209:209] is the sub-list for method input_type
+	209, // [209:209] is the sub-list for extension type_name
+	209, // [209:209] is the sub-list for extension extendee
+	0,   // [0:209] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_log_proto_init() }
@@ -8931,9 +9026,10 @@ func file_core_wire_log_proto_init() {
 		(*Command_RecordMail)(nil),
 		(*Command_ReportFailures)(nil),
 		(*Command_ContinueBacklog)(nil),
+		(*Command_WithdrawSubmission)(nil),
 	}
-	file_core_wire_log_proto_msgTypes[25].OneofWrappers = []any{}
-	file_core_wire_log_proto_msgTypes[71].OneofWrappers = []any{
+	file_core_wire_log_proto_msgTypes[26].OneofWrappers = []any{}
+	file_core_wire_log_proto_msgTypes[72].OneofWrappers = []any{
 		(*SnapshotRecord_Header)(nil),
 		(*SnapshotRecord_Member)(nil),
 		(*SnapshotRecord_Spec)(nil),
@@ -8978,7 +9074,7 @@ func file_core_wire_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_log_proto_rawDesc), len(file_core_wire_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   87,
+			NumMessages:   88,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

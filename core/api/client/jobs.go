@@ -26,7 +26,8 @@ type Submitted struct {
 }
 
 // Submit queues all of the jobs or none, and returns their IDs in order. The key, from [NewRequestKey], makes retries
-// safe: after an error of kind [core.Unknown], call Submit again with the same key.
+// safe: after an error of kind [core.Unknown], call Submit again with the same key. A submission of over 1,000 jobs that
+// is interrupted can leave cancelled jobs, which have never started.
 //
 // Concurrent calls are batched into shared requests. If ctx ends first, jobs may still be read after Submit returns,
 // so do not modify them.

@@ -22,6 +22,7 @@ import (
 type request struct {
 	ctx      context.Context
 	commands [][]byte
+	weight   int          // of all commands
 	restores bool         // one of them replaces the state
 	outcome  chan outcome // buffered, so that the sender never blocks
 	claimed  atomic.Bool  // by the proposer, or by the caller that gives up
@@ -46,6 +47,7 @@ type Config struct {
 	// See consensus.Config.
 	Encode   func(command core.Command, level uint32) ([]byte, error)
 	Restores func(core.Command) bool
+	Weight   func(core.Command) int
 }
 
 // Proposer batches concurrent requests into one log entry, which costs one fsync and one round trip.
@@ -161,18 +163,18 @@ func (p *Proposer) takeSlot() bool {
 
 // collect returns first and the queued requests that fit into the entry, except withdrawn ones.
 func (p *Proposer) collect(first *request) (batch []*request, commands int) {
-	size := 0
+	size, weight := 0, 0
 	for next := first; ; {
 		if next.claimed.CompareAndSwap(false, true) {
 			batch = append(batch, next)
-			commands += len(next.commands)
+			commands, weight = commands+len(next.commands), weight+next.weight
 			for _, command := range next.commands {
 				size += len(command)
 			}
 		} else {
 			p.delay.Queued(-len(next.commands))
 		}
-		if commands >= MaxBatch || size >= maxBatchBytes {
+		if weight >= MaxBatch || size >= maxBatchBytes {
 			return batch, commands
 		}
 		select {

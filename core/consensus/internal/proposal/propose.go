@@ -16,7 +16,7 @@ import (
 // Limits of proposals.
 const (
 	maxQueued       = 8192    // pending requests
-	MaxBatch        = 1024    // commands that close a batch
+	MaxBatch        = 1024    // the weight of commands that closes a batch
 	maxBatchBytes   = 1 << 20 // bytes that close a batch
 	MaxCommandBytes = 16 << 20
 	maxInFlight     = 2 // entries between collecting and their results
@@ -35,6 +35,7 @@ func (p *Proposer) Propose(ctx context.Context, commands []core.Command) []core.
 		}
 		sent = append(sent, i)
 		req.commands = append(req.commands, data)
+		req.weight += p.Weight(command)
 		req.restores = req.restores || p.Restores(command)
 	}
 	if len(sent) == 0 {

@@ -13,7 +13,7 @@ import (
 )
 
 func newRequest(ctx context.Context, commands int) *request {
-	return &request{ctx: ctx, commands: make([][]byte, commands), outcome: make(chan outcome, 1)}
+	return &request{ctx: ctx, commands: make([][]byte, commands), weight: commands, outcome: make(chan outcome, 1)}
 }
 
 func TestBatchSkipsWithdrawnRequestsAndEndsAtItsLimit(t *testing.T) {
@@ -26,6 +26,16 @@ func TestBatchSkipsWithdrawnRequestsAndEndsAtItsLimit(t *testing.T) {
 	batch, commands := p.collect(<-p.queue)
 	if !slices.Equal(batch, []*request{first, large}) || commands != MaxBatch+1 || len(p.queue) != 1 {
 		t.Errorf("%d requests with %d commands, and %d left", len(batch), commands, len(p.queue))
+	}
+}
+
+func TestHeavyCommandClosesItsBatch(t *testing.T) {
+	p := New(Config{})
+	heavy, next := newRequest(t.Context(), 1), newRequest(t.Context(), 1)
+	heavy.weight = MaxBatch
+	p.enqueue(next)
+	if batch, _ := p.collect(heavy); len(batch) != 1 {
+		t.Errorf("%d requests", len(batch))
 	}
 }
 

@@ -11,17 +11,21 @@ type TaskKind uint32
 
 // The kinds of task. The comments say what Job and Key are.
 const (
-	NotifyWaiters      TaskKind = 1 // review the records under one Key of Job in the index Waiting
-	NotifyAllWaiters   TaskKind = 2 // review all records that wait for Job
-	NotifyCounterparts TaskKind = 3 // tell the arrays that follow the array Job of the end of its record Key
-	ReviewJob          TaskKind = 4 // evaluate the dependencies of Job
-	ReopenDependents   TaskKind = 5 // the result of the record Key was corrected, which dependencies name as Job
-	ReassignQueue      TaskKind = 6 // give pending jobs the defaults of the present specification
-	ReleaseQueue       TaskKind = 7 // end the delay after a rebuild, which was to last until the UnixNano Key
-	RemoveAnnotations  TaskKind = 8 // remove the hints under the automation's Name, of which Key is a hash
-	FinishCommands     TaskKind = 9 // apply the rest of an automation's Commands to the array Job
+	NotifyWaiters      TaskKind = 1  // review the records under one Key of Job in the index Waiting
+	NotifyAllWaiters   TaskKind = 2  // review all records that wait for Job
+	NotifyCounterparts TaskKind = 3  // tell the arrays that follow the array Job of the end of its record Key
+	ReviewJob          TaskKind = 4  // evaluate the dependencies of Job
+	ReopenDependents   TaskKind = 5  // the result of the record Key was corrected, which dependencies name as Job
+	ReassignQueue      TaskKind = 6  // give pending jobs the defaults of the present specification
+	ReleaseQueue       TaskKind = 7  // end the delay after a rebuild, which was to last until the UnixNano Key
+	RemoveAnnotations  TaskKind = 8  // remove the hints under the automation's Name, of which Key is a hash
+	FinishCommands     TaskKind = 9  // apply the rest of an automation's Commands to the array Job
+	WithdrawJobs       TaskKind = 10 // the jobs from Job to Key never start again; Name has withdrawn them
+	QueueTable         TaskKind = 11 // submit the rest of a new job table; Name is its key, of which Key is a hash
+	ResumeTable        TaskKind = 12 // likewise: continue a table whose automation has missed events
+	RepairTable        TaskKind = 13 // likewise: replace the forgotten jobs of a table
 
-	LastTaskKind = FinishCommands
+	LastTaskKind = RepairTable
 )
 
 // Task is work that follows from a command, and is done in small steps. What an entry has no room for stays in the
@@ -79,6 +83,20 @@ func (t taskTable) Of(kind TaskKind, job core.JobID) iter.Seq[*Task] {
 		}
 	}
 }
+
+// OfKind yields the stored tasks of a kind.
+func (t taskTable) OfKind(kind TaskKind) iter.Seq[*Task] {
+	return func(yield func(*Task) bool) {
+		for id, task := range t.ByID.From(Triple{Major: uint64(kind)}) {
+			if id.Major != uint64(kind) || !yield(task) {
+				return
+			}
+		}
+	}
+}
+
+// Tasks yields the unfinished tasks of a kind, of a view or of an entry.
+type Tasks func(TaskKind) iter.Seq[*Task]
 
 // agenda holds the tasks of one entry. They take turns, one step at a time.
 type agenda struct {
@@ -150,6 +168,18 @@ func (tx *Tx) HasTask(kind TaskKind, job core.JobID) bool {
 		return true
 	}
 	return tx.agenda.about[Pair{uint64(kind), uint64(job)}] > 0
+}
+
+// TasksOfKind yields the unfinished tasks of a kind.
+func (tx *Tx) TasksOfKind(kind TaskKind) iter.Seq[*Task] {
+	return func(yield func(*Task) bool) {
+		for _, task := range tx.agenda.queue {
+			if task.Kind == kind && !yield(task) {
+				return
+			}
+		}
+		tx.Tables.Tasks.OfKind(kind)(yield)
+	}
 }
 
 // HasTasks reports whether any task is unfinished.

@@ -88,7 +88,7 @@ func fromStoredPayload(p *StoredPayload) *wire.StoredPayload {
 }
 
 func fromStoredRequest(r *StoredRequest) *wire.StoredRequest {
-	m := &wire.StoredRequest{Key: r.Key, TimeUnixNano: r.At}
+	m := &wire.StoredRequest{Key: r.Key, TimeUnixNano: r.At, Incomplete: r.Incomplete}
 	for _, id := range r.Jobs() {
 		m.Jobs = append(m.Jobs, uint64(id))
 	}

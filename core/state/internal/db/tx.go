@@ -40,6 +40,7 @@ type Tx struct {
 	nodes       staged[string, core.Node]
 	payloads    staged[core.JobID, StoredPayload]
 	StagedBills staged[cluster.Payer, Bill]
+	ownTables   map[*core.JobTable]bool // see EditJobTable
 
 	ToReview       []core.JobID // new records that depend on others
 	StartedOrEnded []core.JobID // records that started or ended

@@ -52,16 +52,16 @@ func (k *Keeper) MigrateScrontab() {
 }
 
 // AdoptScrontab replaces a user's table by the one in the new jobs of an older scrontab command, if they are such jobs.
-func (k *Keeper) AdoptScrontab(submitted core.Submitted) {
-	if !k.Has(feature.JobTables) || submitted.Duplicate {
+func (k *Keeper) AdoptScrontab(jobs []core.JobID) {
+	if !k.Has(feature.JobTables) {
 		return
 	}
-	first := k.Job(submitted.Jobs[0])
-	if hintOf(first, scrontabLine) == "" || !recurs(first) || !bytes.Contains(k.Payload(first.ID).Unpack().Script, scrontabMark()) {
+	first := k.Job(jobs[0])
+	if first == nil || hintOf(first, scrontabLine) == "" || !recurs(first) || !bytes.Contains(k.Payload(first.ID).Unpack().Script, scrontabMark()) {
 		return
 	}
 	_ = k.Put(core.PutJobTable{Table: core.JobTable{User: first.Spec.User, Automation: Scrontab}, By: first.Spec.User}) // a removal cannot fail
-	for _, id := range slices.Backward(submitted.Jobs) {
+	for _, id := range slices.Backward(jobs) {
 		if job := k.Job(id); recurs(job) && job.Spec.User == first.Spec.User {
 			k.migrateJob(job)
 		}
@@ -95,7 +95,7 @@ func (k *Keeper) migrateJob(job *core.Job) {
 	taken := slices.ContainsFunc(table.Entries, func(e core.TableEntry) bool { return e.Line == uint32(line) })
 	if taken || !bytes.Equal(table.Text, text) || isPlaceholder(job) {
 		db.JobTables.Put(k.Txn, table)
-		k.retire(job.ID, db.RequeuedByController)
+		k.Queue.Withdraw(job.ID, db.RequeuedByController)
 		return
 	}
 	payload.Script = append(slices.Clip(script), '\n')

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 	"github.com/rowelhq/rowel/core/state/internal/plugins"
@@ -35,24 +36,35 @@ func (k *Keeper) Put(c core.PutJobTable) error {
 		db.JobTables.Remove(k.Txn, old)
 	}
 	if old != nil {
-		for _, entry := range old.Entries {
-			k.retire(entry.Job, c.By)
-		}
+		k.withdrawAll(old, db.Shorten(c.By, core.MaxNameBytes))
 	}
 	return nil
 }
 
-// submit queues the jobs of all entries of a new table, or none.
+// submit queues the jobs of a new table, or none. The backlog queues those of a large table that the entry has no room
+// for, which the leader has checked. If one of those is refused all the same, its entry is disabled.
 func (k *Keeper) submit(table *core.JobTable, state []core.StateChange) error {
 	if err := k.check(table); err != nil || len(table.Entries) == 0 {
 		return err
 	}
-	jobs := table.Submissions()
-	ids, err := k.Queue.Enqueue(jobs, state)
-	for i, id := range ids {
-		table.Entries[i] = core.TableEntry{Line: table.Entries[i].Line, Job: id, Submission: jobs[i]}
+	jobs, n := table.Submissions(), len(table.Entries)
+	if k.Has(feature.Backlog) {
+		n = queue.FirstPart(jobs)
 	}
-	return err
+	ids, err := k.Queue.Enqueue(jobs[:n], state)
+	if err != nil {
+		return err
+	}
+	for i := range table.Entries {
+		table.Entries[i] = core.TableEntry{Line: table.Entries[i].Line, Submission: jobs[i]}
+	}
+	for i, id := range ids {
+		table.Entries[i].Job = id
+	}
+	if n < len(jobs) {
+		k.Schedule(taskOf(db.QueueTable, table))
+	}
+	return nil
 }
 
 func (k *Keeper) check(table *core.JobTable) error {
@@ -76,17 +88,15 @@ func (k *Keeper) check(table *core.JobTable) error {
 	return nil
 }
 
-// retire ends the recurrence of a job that no enabled entry has any more. One that runs continues.
-func (k *Keeper) retire(id core.JobID, by string) {
-	job := k.Job(id)
-	if job == nil {
-		return
+// withdrawAll ends the recurrence of the jobs of a table that was replaced.
+func (k *Keeper) withdrawAll(table *core.JobTable, by string) {
+	var later []core.JobID
+	for _, entry := range table.Entries {
+		if !k.Exhausted() {
+			k.Queue.Withdraw(entry.Job, by)
+		} else if entry.Job != 0 {
+			later = append(later, entry.Job)
+		}
 	}
-	if !job.Spec.NoRequeue {
-		job = k.EditJob(id)
-		lifecycle.StopRecurring(job)
-	}
-	if job.State == core.JobPending || lifecycle.Requeuing(job, k.Level, k.Job) {
-		k.Jobs.Cancel(job, db.Shorten(by, core.MaxNameBytes))
-	}
+	k.Queue.WithdrawLater(db.AppendIDs(nil, later), by)
 }

@@ -22,14 +22,11 @@ func StopRecurring(job *core.Job) {
 // disableTableEntry disables the entry of a staged record that is about to end for good, if it has one.
 func (j *Jobs) disableTableEntry(job *core.Job) {
 	if table, at := j.TableEntryOf(job); table != nil {
-		j.Spend(db.ReadCost * len(table.Entries))
-		table = db.CopyJobTable(table)
-		entry := &table.Entries[at]
+		entry := &j.EditJobTable(table).Entries[at]
 		if j.Has(feature.WithdrawnEntries) {
 			entry.Withdrawn = job.Spec.NoRequeue
 		}
 		entry.Disabled = true
-		db.JobTables.Put(j.Txn, table)
 		StopRecurring(job)
 	}
 }

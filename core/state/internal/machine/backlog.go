@@ -4,6 +4,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
+	"github.com/rowelhq/rowel/core/state/internal/queue"
 )
 
 // ContinueBacklog has the entry go on with stored tasks once it has done its own.
@@ -48,13 +49,20 @@ func (e *Entry) step(task *db.Task) bool {
 		return e.Automations.RemoveNextAnnotations(task)
 	case db.FinishCommands:
 		return e.Automations.FinishCommand(task)
+	case db.WithdrawJobs:
+		return e.Queue.WithdrawNext(task)
+	case db.QueueTable, db.ResumeTable, db.RepairTable:
+		return e.JobTables.Continue(task)
 	}
 	return e.Dependencies.VisitWaiter(task)
 }
 
-// Affects reports whether an unfinished task may change whether or how a pending job starts. The other tasks can only
-// release a job, or end one that waits.
+// Affects reports whether an unfinished task or request may change whether or how a pending job starts. The other tasks
+// can only release a job, or end one that waits.
 func (e *Entry) Affects(job *core.Job) bool {
+	if queue.MayBeWithdrawn(e.TasksOfKind, &e.Tables, job) {
+		return true
+	}
 	if !e.HasTasks() {
 		return false
 	}

@@ -35,29 +35,33 @@ func (q *Queue) Submit(c core.SubmitJobs) (core.Submitted, error) {
 	if n := len(c.RequestKey); n == 0 || n > core.MaxRequestKeyBytes {
 		return core.Submitted{}, core.Refuse(core.Invalid, "idempotency_key_invalid", n, core.MaxRequestKeyBytes)
 	}
+	request := &db.StoredRequest{Key: c.RequestKey, At: db.UnixNano(q.At)}
 	known := q.Tables.Requests.Keys.Get(c.RequestKey)
-	if known != nil {
+	if known != nil && !known.Incomplete {
 		return core.Submitted{Jobs: known.Jobs(), Duplicate: true}, nil
+	}
+	if known != nil {
+		request.IDs, request.At = known.IDs, known.At
+	}
+	if request.Count() != c.Before {
+		return core.Submitted{}, core.Refuse(core.Unavailable, "submission_interrupted")
 	}
 	ids, err := q.Enqueue(c.Jobs, c.State)
 	if err != nil {
 		return core.Submitted{}, err
 	}
-	request := &db.StoredRequest{Key: c.RequestKey, First: ids[0], Count: uint32(len(ids)), At: db.UnixNano(q.At)}
+	if known != nil {
+		q.Tables.Requests.Remove(known)
+	}
+	request.IDs, request.Incomplete = db.AppendIDs(request.IDs, ids), c.More
 	q.Tables.Requests.Put(request)
-	q.Rehash(nil, request)
+	q.Rehash(db.OrNil(known), request)
 	return core.Submitted{Jobs: ids}, nil
 }
 
 // Enqueue is Submit without an idempotency key. It completes the submissions.
 func (q *Queue) Enqueue(jobs []core.Submission, state []core.StateChange) ([]core.JobID, error) {
-	if err := q.checkSubmissions(jobs); err != nil {
-		return nil, err
-	}
-	if err := q.Plugins.CheckStates(state); err != nil {
-		return nil, err
-	}
-	if err := q.admitAll(jobs); err != nil {
+	if err := q.Accept(jobs, state); err != nil {
 		return nil, err
 	}
 	q.Plugins.WriteStates(state)
@@ -66,6 +70,17 @@ func (q *Queue) Enqueue(jobs []core.Submission, state []core.StateChange) ([]cor
 		ids = append(ids, q.enqueue(&jobs[i]))
 	}
 	return ids, nil
+}
+
+// Accept is the part of Enqueue that can refuse the jobs. It counts them against their limits.
+func (q *Queue) Accept(jobs []core.Submission, state []core.StateChange) error {
+	if err := q.checkSubmissions(jobs); err != nil {
+		return err
+	}
+	if err := q.Plugins.CheckStates(state); err != nil {
+		return err
+	}
+	return q.admitAll(jobs)
 }
 
 // checkSubmissions returns why jobs are invalid, and completes components.
@@ -157,4 +172,26 @@ func completeComponents(submissions []core.Submission) {
 		s.Spec.Origin, s.Payload = &origin, lifecycle.HoldPayload(submissions[i-int(terms.HetOffset)].Payload.Groups)
 		s.Spec.Requeue, s.Spec.NoRequeue, terms.MailOn = leader.Requeue, leader.NoRequeue, ""
 	}
+}
+
+// MaxWeight is the Weight of the submissions that one entry should queue.
+const MaxWeight = 1000
+
+// Weight returns how many small jobs cost as much to queue as a submission.
+func Weight(s *core.Submission) int {
+	const bytesPerJob, namesPerJob = 2048, 128
+	return db.Weight(&core.Job{Spec: &s.Spec}) + s.Payload.Size()/bytesPerJob + int(ListExpansion(s.Spec.On())/namesPerJob)
+}
+
+// FirstPart returns how many of some submissions one entry should queue. That is at least one, and divides no
+// heterogeneous job.
+func FirstPart(jobs []core.Submission) int {
+	weight := 0
+	for i := range jobs {
+		weight += Weight(&jobs[i])
+		if i > 0 && weight > MaxWeight && jobs[i].Spec.On().HetOffset == 0 {
+			return i
+		}
+	}
+	return len(jobs)
 }

@@ -4,10 +4,12 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"math"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/usage"
@@ -104,20 +106,25 @@ func (b *loader) addPayload(m *wire.StoredPayload) error {
 }
 
 func (b *loader) addRequest(m *wire.StoredRequest) error {
-	request := &db.StoredRequest{Key: m.GetKey(), Count: uint32(len(m.GetJobs())), At: m.GetTimeUnixNano()}
-	for i, id := range m.GetJobs() {
-		if i == 0 {
-			request.First = core.JobID(id)
-		}
-		if core.JobID(id) != request.First+core.JobID(i) {
+	request := &db.StoredRequest{Key: m.GetKey(), At: m.GetTimeUnixNano(), Incomplete: m.GetIncomplete()}
+	var ids []core.JobID
+	for _, id := range m.GetJobs() {
+		if id == math.MaxUint64 || (len(ids) > 0 && !b.mayFollow(ids[len(ids)-1], core.JobID(id))) {
 			return fmt.Errorf("request %.80q has job IDs that are not consecutive", request.Key)
 		}
+		ids = append(ids, core.JobID(id))
 	}
-	if request.Count == 0 {
+	if len(ids) == 0 {
 		return fmt.Errorf("request %.80q has no job", request.Key)
 	}
+	request.IDs = db.AppendIDs(nil, ids)
 	b.tables.Requests.Put(request)
 	return b.take(requestRecord, request.Key, request)
+}
+
+// mayFollow reports whether an ID can be the next of a request. Other jobs can come between the parts of a large one.
+func (b *loader) mayFollow(last, id core.JobID) bool {
+	return id == last+1 || (id > last && b.level >= feature.Backlog)
 }
 
 func (b *loader) addTask(m *wire.StoredTask) error {
