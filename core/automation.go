@@ -5,14 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-// AutomationLevel is the feature level that automations, node power and reboots require.
-const AutomationLevel = feature.Automations
-
-// OperatorActionsLevel is the feature level that the actions of ABI 1.5, PowerNodes and ControlRuns require.
-const OperatorActionsLevel = feature.OperatorActions
 
 // The bounds on what the state keeps for automations.
 const (

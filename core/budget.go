@@ -3,11 +3,7 @@ package core
 import (
 	"iter"
 
-	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-// BudgetLevel is the feature level from which the specification has budgets, and usage counts whole seconds.
-const BudgetLevel = feature.Budgets
 
 // BudgetPlugin is the automation that counts the usage of budgets.
 const BudgetPlugin = "budget"

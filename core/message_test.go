@@ -73,7 +73,7 @@ func TestEverySentenceTakesTheOperandsOfItsReleasedWordings(t *testing.T) {
 		t.Error("sentences.txt is not sorted, or has a code twice")
 	}
 	for _, code := range listed {
-		for level := uint32(1); level <= CodesLevel; level++ {
+		for level := uint32(1); level <= feature.Codes; level++ {
 			if text := sample(code, currentSentences).SentenceAt(level); strings.Contains(text, "%!") {
 				t.Errorf("%s at level %d: %s", code, level, text)
 			}
@@ -130,7 +130,7 @@ func FuzzMessage(f *testing.F) {
 
 // A controller that was built with an older version of Unicode stores the same sentence.
 func TestSentenceQuotesAsTheReleasesDid(t *testing.T) {
-	got := NewMessage("upload_not_found", "a\U0001FAE9").SentenceAt(CodesLevel - 1)
+	got := NewMessage("upload_not_found", "a\U0001FAE9").SentenceAt(feature.Codes - 1)
 	if !strings.Contains(got, `"a\U0001fae9"`) {
 		t.Errorf("got %s", got)
 	}

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // The limits of data feeds and plugin state. Package sdk/abi repeats those that plugins see.
@@ -19,9 +18,6 @@ const (
 	MaxStateKeyBytes   = 255
 	stateEntryOverhead = 32
 )
-
-// PluginDataLevel is the feature level that data feeds and plugin state require.
-const PluginDataLevel = feature.PluginData
 
 // Feed is a named file that plugins read. One from a View is shared and must not be changed.
 type Feed struct {

@@ -3,12 +3,7 @@ package core
 import (
 	"strings"
 
-	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-// PluginSafetyLevel is the feature level from which the drain limit applies, every kind of plugin has a shadow slot,
-// and a rollback restores the position.
-const PluginSafetyLevel = feature.PluginSafety
 
 // What follows a failed call of a policy.
 const (

@@ -15,9 +15,6 @@ import (
 	"github.com/rowelhq/rowel/core/internal/quoting"
 )
 
-// CodesLevel is the feature level from which the state stores codes instead of sentences.
-const CodesLevel = feature.Codes
-
 //go:embed sentences.txt
 var currentSentences string
 

@@ -182,5 +182,3 @@ func (r *Registry) Close(ctx context.Context) {
 	closeAll(ctx, idle)
 }
 
-// Room is the released name of Registry.
-type Room = Registry

@@ -14,6 +14,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -23,13 +24,13 @@ import (
 )
 
 // bearing makes a client that knows nothing but a token.
-func (r *replica) bearing(secret string) *Client {
+func (r *replica) bearing(secret string) *apiclient.Client {
 	r.t.Helper()
-	pin, err := TokenPin(secret)
+	pin, err := apiclient.TokenPin(secret)
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	client, err := NewClient([]string{r.address}, 2*time.Second, WithTLS((&pki.Trust{Pin: pin}).Client(nil)), WithToken(secret))
+	client, err := apiclient.New([]string{r.address}, apiclient.WithRetryTimeout(2*time.Second), apiclient.WithTLS((&pki.Trust{Pin: pin}).Client(nil)), apiclient.WithToken(secret))
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -37,7 +38,7 @@ func (r *replica) bearing(secret string) *Client {
 	return client
 }
 
-func (r *replica) token(t NewToken) (core.Token, string) {
+func (r *replica) token(t apiclient.TokenRequest) (core.Token, string) {
 	r.t.Helper()
 	token, secret, err := r.local().CreateToken(r.t.Context(), t)
 	if err != nil {
@@ -50,8 +51,8 @@ func TestTokenStandsForItsUserUntilItIsRevoked(t *testing.T) {
 	r := newSite(t).secured("ctl-1", state.New(), &sync.Mutex{})
 	r.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Rights: core.Rights{Operators: []string{"ann"}}}})
 	r.must(core.RegisterNode{Name: "n1", Capacity: core.Resources{CPUs: 8, MemoryMiB: 1024}, Agent: "a"})
-	token, secret := r.token(NewToken{Name: "ann"})
-	_, looking := r.token(NewToken{Name: "ann", Most: "viewer"})
+	token, secret := r.token(apiclient.TokenRequest{Name: "ann"})
+	_, looking := r.token(apiclient.TokenRequest{Name: "ann", Most: "viewer"})
 	client := r.bearing(secret)
 	if err := client.Drain(t.Context(), []string{"n1"}, "test"); err != nil {
 		t.Errorf("an operator's token: %v", err)
@@ -59,7 +60,7 @@ func TestTokenStandsForItsUserUntilItIsRevoked(t *testing.T) {
 	if err := r.bearing(looking).Drain(t.Context(), []string{"n1"}, "test"); core.KindOf(err) != core.Denied {
 		t.Errorf("one that is to look only: %v", err)
 	}
-	if _, _, err := client.CreateToken(t.Context(), NewToken{}); core.KindOf(err) != core.Denied {
+	if _, _, err := client.CreateToken(t.Context(), apiclient.TokenRequest{}); core.KindOf(err) != core.Denied {
 		t.Errorf("a token makes another one: %v", err)
 	}
 	if tokens, err := client.Tokens(t.Context()); err != nil || len(tokens) != 2 || tokens[0].Hash != "" {
@@ -68,7 +69,7 @@ func TestTokenStandsForItsUserUntilItIsRevoked(t *testing.T) {
 	if err := client.RevokeToken(t.Context(), token.ID); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := client.Jobs(t.Context(), JobFilter{}); core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "revoked") {
+	if _, err := client.Jobs(t.Context(), apiclient.JobFilter{}); core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "revoked") {
 		t.Errorf("a revoked token: %v", err)
 	}
 }
@@ -76,25 +77,25 @@ func TestTokenStandsForItsUserUntilItIsRevoked(t *testing.T) {
 func TestTokensThatDoNotCount(t *testing.T) {
 	t.Parallel()
 	r := newSite(t).secured("ctl-1", state.New(), &sync.Mutex{})
-	_, secret := r.token(NewToken{Name: "ann", Life: time.Second})
+	_, secret := r.token(apiclient.TokenRequest{Name: "ann", Life: time.Second})
 	parts := strings.Split(secret, "_")
 	guessed := strings.Join([]string{parts[0], parts[1], rand.Text(), parts[3]}, "_")
-	if _, err := r.bearing(guessed).Jobs(t.Context(), JobFilter{}); core.KindOf(err) != core.Denied {
+	if _, err := r.bearing(guessed).Jobs(t.Context(), apiclient.JobFilter{}); core.KindOf(err) != core.Denied {
 		t.Errorf("a guessed one: %v", err)
 	}
 	other := newSite(t).secured("ctl-1", state.New(), &sync.Mutex{})
-	_, elsewhere := other.token(NewToken{Name: "ann"})
-	if _, err := r.bearing(elsewhere).Jobs(t.Context(), JobFilter{}); core.KindOf(err) != core.Unavailable {
+	_, elsewhere := other.token(apiclient.TokenRequest{Name: "ann"})
+	if _, err := r.bearing(elsewhere).Jobs(t.Context(), apiclient.JobFilter{}); core.KindOf(err) != core.Unavailable {
 		t.Errorf("another cluster's is shown to this one: %v", err)
 	}
 	_, joins := r.tokenToJoin("agent", "n1")
-	if _, err := r.bearing(joins).Jobs(t.Context(), JobFilter{}); core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "rowel join") {
+	if _, err := r.bearing(joins).Jobs(t.Context(), apiclient.JobFilter{}); core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "rowel join") {
 		t.Errorf("a machine's: %v", err)
 	}
 	if _, err := rpc.ParseToken("rowel_a_b_c"); core.KindOf(err) != core.Denied {
 		t.Errorf("half a token: %v", err)
 	}
-	_, _, err := alone(t, false).local().CreateToken(t.Context(), NewToken{Role: "agent", Name: "n1"})
+	_, _, err := alone(t, false).local().CreateToken(t.Context(), apiclient.TokenRequest{Role: "agent", Name: "n1"})
 	if core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), "TLS") {
 		t.Errorf("without TLS: %v", err)
 	}
@@ -103,7 +104,7 @@ func TestTokensThatDoNotCount(t *testing.T) {
 func (r *replica) tokenToJoin(role, name string) (core.Token, string) {
 	site := newSite(r.t)
 	r.server.config.Authority = func() (*pki.Authority, error) { return site.authority, nil }
-	return r.token(NewToken{Role: role, Name: name})
+	return r.token(apiclient.TokenRequest{Role: role, Name: name})
 }
 
 func TestMachineJoinsOnce(t *testing.T) {
@@ -117,7 +118,7 @@ func TestMachineJoinsOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client := r.clientAs(WithTLS(r.server.config.Credentials.Client()))
+	client := r.clientAs(apiclient.WithTLS(r.server.config.Credentials.Client()))
 	if _, err := client.Enrol(t.Context(), secret, []byte("no request")); core.KindOf(err) != core.Invalid {
 		t.Errorf("nonsense: %v", err)
 	}
@@ -144,7 +145,7 @@ func TestAuditTrailHasWhoDidWhatAndWhoMayNot(t *testing.T) {
 	if err := client.Drain(t.Context(), []string{"n1"}, "test"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := client.Submit(t.Context(), NewRequestKey(), []core.Submission{sleepJob(uint32(os.Getuid()))}); err != nil {
+	if _, err := client.Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{sleepJob(uint32(os.Getuid()))}); err != nil {
 		t.Fatal(err)
 	}
 	// The denials come first: the next two events start a flush, which could split their count.
@@ -162,7 +163,7 @@ func TestAuditTrailHasWhoDidWhatAndWhoMayNot(t *testing.T) {
 	}
 	var told []string
 	for len(told) < 4 { // the save and the transfer are told by themselves, soon
-		events, err := client.Audit(t.Context(), AuditFilter{})
+		events, err := client.Audit(t.Context(), apiclient.AuditFilter{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
@@ -123,7 +124,7 @@ func TestDroppedHandshakeMeansOverload(t *testing.T) {
 			_ = conn.Close()
 		}
 	}()
-	stream, err := AgentDialer(WithTLS(new(pki.Trust).Client(nil)))(t.Context(), listener.Addr().String())
+	stream, err := AgentDialer(apiclient.WithTLS(new(pki.Trust).Client(nil)))(t.Context(), listener.Addr().String())
 	if err == nil {
 		_, err = stream.Receive()
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/client"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/pki"
@@ -31,7 +31,7 @@ import (
 // startSocket serves the socket for the jobs of a node, in a spool whose path is too long for a socket address.
 func startSocket(
 	t *testing.T, node string, credentials *pki.Credentials, controllers ...string,
-) (spool string, c *Client) {
+) (spool string, c *apiclient.Client) {
 	t.Helper()
 	spool = filepath.Join(t.TempDir(), strings.Repeat("s", 110))
 	must(t, os.Mkdir(spool, 0o755))
@@ -41,7 +41,7 @@ func startSocket(
 	}.Start()
 	must(t, err)
 	t.Cleanup(stop)
-	c, err = NewClient([]string{"unix:" + localsock.InSpool(spool)}, time.Minute)
+	c, err = apiclient.New([]string{"unix:" + localsock.InSpool(spool)}, apiclient.WithRetryTimeout(time.Minute))
 	must(t, err)
 	t.Cleanup(c.Close)
 	return spool, c
@@ -82,7 +82,7 @@ func TestAgentSocketFollowsTheLeader(t *testing.T) {
 	wantAnswerBy("ctl-1")
 
 	must(t, c.Drain(t.Context(), []string{"n1"}, "test"))
-	events, err := c.Audit(t.Context(), AuditFilter{})
+	events, err := c.Audit(t.Context(), apiclient.AuditFilter{})
 	if err != nil || len(events) != 1 || events[0].From != "node mgmt" ||
 		events[0].User != rpc.UserName(uint32(os.Getuid())) {
 		t.Errorf("audit log: %+v, %v", events, err)
@@ -229,7 +229,7 @@ func TestClientWithoutCredential(t *testing.T) {
 	r := s.secured("ctl-1", state.New(), &sync.Mutex{})
 	spool, _ := startSocket(t, "n1", s.agentCredentials("n1"), r.address)
 	status := func(addresses ...string) (string, error) {
-		c, err := NewClient(addresses, time.Hour, client.WithAgentFallback()) // a retry would time the test out
+		c, err := apiclient.New(addresses, apiclient.WithRetryTimeout(time.Hour), apiclient.WithAgentFallback()) // a retry would time the test out
 		must(t, err)
 		defer c.Close()
 		status, err := c.Status(t.Context())

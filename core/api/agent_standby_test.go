@@ -14,6 +14,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
 	"github.com/rowelhq/rowel/core/api/internal/agentconn"
@@ -67,7 +68,7 @@ func newStandingBy(t *testing.T) *standingBy {
 		b.handshakes.Add(1)
 		return verify(state)
 	}
-	b.dial, b.options = StandbyDialer(t.Context(), WithTLS(o.TLS)), o
+	b.dial, b.options = StandbyDialer(t.Context(), apiclient.WithTLS(o.TLS)), o
 	b.stream = b.register(t, b.leader.address, "ctl-1")
 	go func() {
 		_, err := b.stream.Receive()
@@ -197,7 +198,7 @@ func TestInvitationsArePacedAndRevocationsAreNot(t *testing.T) {
 func TestALostLeaderHurriesMissingStandbyConnections(t *testing.T) {
 	b := newStandingBy(t)
 	b.follower.leads.Store(true)
-	s := newStandbyDialer(t.Context(), WithTLS(b.options.TLS))
+	s := newStandbyDialer(t.Context(), apiclient.WithTLS(b.options.TLS))
 	s.connected.Store(1) // to a follower that loses the election
 	s.onFollowers(agentconn.Standbys{Addresses: []string{b.follower.address}, Within: 1000 * time.Hour})
 	for range 20 {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
@@ -28,7 +29,7 @@ func TestRequestCutShortByAStopMayBeDone(t *testing.T) {
 
 func TestSubmitIsIdempotentByItsKey(t *testing.T) {
 	r := alone(t, false)
-	client, key := r.local(), NewRequestKey()
+	client, key := r.local(), apiclient.NewRequestKey()
 	first, err := client.Submit(t.Context(), key, []core.Submission{sleepJob(uint32(os.Getuid()))})
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +41,7 @@ func TestSubmitIsIdempotentByItsKey(t *testing.T) {
 	if again.Jobs[0] != first.Jobs[0] || !again.Duplicate || first.Duplicate {
 		t.Errorf("first answer %v, second %v", first, again)
 	}
-	jobs, err := client.Jobs(t.Context(), JobFilter{})
+	jobs, err := client.Jobs(t.Context(), apiclient.JobFilter{})
 	if err != nil || len(jobs) != 1 {
 		t.Errorf("%d jobs are queued (%v), want 1", len(jobs), err)
 	}
@@ -49,10 +50,10 @@ func TestSubmitIsIdempotentByItsKey(t *testing.T) {
 func TestUnauthenticatedTCPReadsAndChangesNothing(t *testing.T) {
 	r := alone(t, false)
 	client := r.client(r.address)
-	if _, err := client.Jobs(t.Context(), JobFilter{}); err != nil {
+	if _, err := client.Jobs(t.Context(), apiclient.JobFilter{}); err != nil {
 		t.Errorf("reading is refused: %v", err)
 	}
-	_, err := client.Submit(t.Context(), NewRequestKey(), []core.Submission{sleepJob(uint32(os.Getuid()))})
+	_, err := client.Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{sleepJob(uint32(os.Getuid()))})
 	if core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "Unix socket") {
 		t.Errorf("submitting gives %v, want Denied and the remedy", err)
 	}
@@ -96,14 +97,14 @@ func TestFollowerPassesWritesAndReadsToTheLeader(t *testing.T) {
 	leader.agents.stdout = "hello"
 
 	client := follower.client(follower.address)
-	submitted, err := client.Submit(t.Context(), NewRequestKey(), []core.Submission{sleepJob(1000)})
+	submitted, err := client.Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{sleepJob(1000)})
 	if err != nil {
 		t.Fatalf("submit through the follower: %v", err)
 	}
-	if jobs, err := client.Jobs(t.Context(), JobFilter{}); err != nil || len(jobs) != 1 {
+	if jobs, err := client.Jobs(t.Context(), apiclient.JobFilter{}); err != nil || len(jobs) != 1 {
 		t.Errorf("the follower lists %d jobs (%v), want the leader's 1", len(jobs), err)
 	}
-	if jobs, err := client.Jobs(t.Context(), JobFilter{Stale: true}); err != nil || len(jobs) != 0 {
+	if jobs, err := client.Jobs(t.Context(), apiclient.JobFilter{Stale: true}); err != nil || len(jobs) != 0 {
 		t.Errorf("the follower's own state lists %d jobs (%v), want 0", len(jobs), err)
 	}
 	leader.start(submitted.Jobs[0])
@@ -127,12 +128,12 @@ func TestTwoFollowersDoNotPassARequestInACircle(t *testing.T) {
 	for _, pair := range [][2]*replica{{a, b}, {b, a}} {
 		pair[0].follows("the other", pair[1].address)
 	}
-	client, err := NewClient([]string{a.address}, 100*time.Millisecond)
+	client, err := apiclient.New([]string{a.address}, apiclient.WithRetryTimeout(100*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	if _, err := client.Jobs(t.Context(), JobFilter{}); core.KindOf(err) != core.Unavailable {
+	if _, err := client.Jobs(t.Context(), apiclient.JobFilter{}); core.KindOf(err) != core.Unavailable {
 		t.Errorf("got %v, want Unavailable", err)
 	}
 }
@@ -209,7 +210,7 @@ func TestForgottenJobsAreFoundInHistory(t *testing.T) {
 		t.Errorf("got %d jobs, payload %v (%v)", len(jobs), payload, err)
 	}
 	live := r.must(core.SubmitJobs{RequestKey: "k", Jobs: []core.Submission{sleepJob(0)}}).(core.Submitted)
-	all, _, err := r.local().History(t.Context(), HistoryFilter{})
+	all, _, err := r.local().History(t.Context(), apiclient.HistoryFilter{})
 	if err != nil || len(all) != 2 || all[0].ID != live.Jobs[0] {
 		t.Errorf("history lists %d jobs (%v), want the live one first and the old one", len(all), err)
 	}
@@ -218,18 +219,18 @@ func TestForgottenJobsAreFoundInHistory(t *testing.T) {
 func TestClientGoesOnToTheNextController(t *testing.T) {
 	r := alone(t, false)
 	client := r.client("127.0.0.1:1", "unix:"+r.socket)
-	if _, err := client.Jobs(t.Context(), JobFilter{}); err != nil {
+	if _, err := client.Jobs(t.Context(), apiclient.JobFilter{}); err != nil {
 		t.Errorf("with a dead first address: %v", err)
 	}
 }
 
 func TestClientWithoutControllerSaysWhatToDo(t *testing.T) {
-	client, err := NewClient([]string{"unix:" + t.TempDir() + "/none"}, 50*time.Millisecond)
+	client, err := apiclient.New([]string{"unix:" + t.TempDir() + "/none"}, apiclient.WithRetryTimeout(50*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	_, err = client.Jobs(t.Context(), JobFilter{})
+	_, err = client.Jobs(t.Context(), apiclient.JobFilter{})
 	if core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "--address") {
 		t.Errorf("got %v, want Unavailable and the remedy", err)
 	}
@@ -239,7 +240,7 @@ func TestOversizedScriptIsRefused(t *testing.T) {
 	r := alone(t, false)
 	job := sleepJob(uint32(os.Getuid()))
 	job.Payload = core.Payload{Script: []byte("#!/bin/sh\n" + strings.Repeat("#", 2<<20))}
-	_, err := r.local().Submit(t.Context(), NewRequestKey(), []core.Submission{job})
+	_, err := r.local().Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{job})
 	if core.KindOf(err) != core.Exhausted {
 		t.Errorf("got %v, want Exhausted", err)
 	}
@@ -248,12 +249,12 @@ func TestOversizedScriptIsRefused(t *testing.T) {
 func TestFullDiskRefusesJobsAndTakesCancels(t *testing.T) {
 	r := alone(t, false)
 	client := r.local()
-	first, err := client.Submit(t.Context(), NewRequestKey(), []core.Submission{sleepJob(uint32(os.Getuid()))})
+	first, err := client.Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{sleepJob(uint32(os.Getuid()))})
 	if err != nil {
 		t.Fatal(err)
 	}
 	r.full = core.Errorf(core.Exhausted, "the disk is full")
-	_, err = client.Submit(t.Context(), NewRequestKey(), []core.Submission{sleepJob(uint32(os.Getuid()))})
+	_, err = client.Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{sleepJob(uint32(os.Getuid()))})
 	if core.KindOf(err) != core.Exhausted || err.Error() != "the disk is full" {
 		t.Errorf("submitting gives %v, want why not", err)
 	}
@@ -275,7 +276,7 @@ func TestRequestDoesNotWaitForALeaderThatHangs(t *testing.T) {
 
 	done := make(chan error, 1)
 	go func() {
-		_, err := follower.client(follower.address).Submit(context.Background(), NewRequestKey(), []core.Submission{sleepJob(1000)})
+		_, err := follower.client(follower.address).Submit(context.Background(), apiclient.NewRequestKey(), []core.Submission{sleepJob(1000)})
 		done <- err
 	}()
 	select {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/internal/feature"
@@ -39,7 +40,7 @@ func TestRestoredHistoryMustReachEveryMember(t *testing.T) {
 	f := newFixture(t)
 	s, dead := f.withHistoryFile(), deadAddress(t)
 	restore := func(job *core.Job) (stored uint32, audited bool, _ error) {
-		caller := with(asAdmin, func(id *identity) { id.User, id.request = NewRequestKey(), &requestState{} })
+		caller := with(asAdmin, func(id *identity) { id.User, id.request = apiclient.NewRequestKey(), &requestState{} })
 		answer, err := s.importBatch(caller.context(), &wire.ImportBatch{Own: []*wire.ImportedJob{{Job: wire.FromJob(job)}}})
 		return answer.GetStored(), !caller.request.audited.Load(), err
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state"
 )
@@ -27,10 +28,10 @@ func TestClientsGetCodesThroughAFollower(t *testing.T) {
 	bad := good
 	bad.Spec.Name = "a\x01"
 	for _, jobs := range [][]core.Submission{{bad}, {good, bad}} {
-		_, err := client.Submit(t.Context(), NewRequestKey(), jobs)
+		_, err := client.Submit(t.Context(), apiclient.NewRequestKey(), jobs)
 		wantCode(t, "a submission's refusal", core.MessageOf(err), "text_control_character", "job name", "2")
 	}
-	submitted, err := client.Submit(t.Context(), NewRequestKey(), []core.Submission{good})
+	submitted, err := client.Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{good})
 	if err != nil {
 		t.Fatal(err)
 	}

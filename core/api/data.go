@@ -6,6 +6,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/internal/chans"
@@ -113,7 +114,7 @@ func (s dataService) storeFeed(ctx context.Context, put core.PutFeed, content []
 	case len(content) <= core.MaxPieceBytes:
 		put.Content = content
 	default:
-		put.Upload = NewRequestKey()
+		put.Upload = apiclient.NewRequestKey()
 		if err := s.server.proposePieces(ctx, core.BeginUpload{Upload: put.Upload, SHA256: put.SHA256, Feed: true}, content); err != nil {
 			return nil, err
 		}

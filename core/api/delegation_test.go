@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/client"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/internal/localsock"
 	"github.com/rowelhq/rowel/core/pki"
@@ -19,12 +19,12 @@ import (
 
 func TestDelegatedTokenReplacesTheConnectionsIdentity(t *testing.T) {
 	r := alone(t, true)
-	_, secret := r.token(NewToken{Name: "ann"})
+	_, secret := r.token(apiclient.TokenRequest{Name: "ann"})
 	spool, _ := startSocket(t, "n1", nil, r.address)
 	for _, address := range []string{r.address, "unix:" + r.socket, "unix:" + localsock.InSpool(spool)} {
-		for token, want := range map[string]client.Identity{secret: {User: "ann", Role: core.RoleUser}, "": {}, "wrong": {}} {
-			var got client.Identity
-			c, err := client.New([]string{address}, client.WithDelegatedToken(token))
+		for token, want := range map[string]apiclient.Identity{secret: {User: "ann", Role: core.RoleUser}, "": {}, "wrong": {}} {
+			var got apiclient.Identity
+			c, err := apiclient.New([]string{address}, apiclient.WithDelegatedToken(token))
 			if err == nil {
 				got, err = c.Identity(t.Context())
 				c.Close()
@@ -77,10 +77,10 @@ func TestTokensFromLoginNodesAreLimited(t *testing.T) {
 }
 
 func TestUnauthenticatedViewerGetsNoToken(t *testing.T) {
-	c, err := client.New([]string{alone(t, false).address})
+	c, err := apiclient.New([]string{alone(t, false).address})
 	must(t, err)
 	defer c.Close()
-	if _, _, err := c.CreateToken(t.Context(), NewToken{}); core.KindOf(err) != core.Denied {
+	if _, _, err := c.CreateToken(t.Context(), apiclient.TokenRequest{}); core.KindOf(err) != core.Denied {
 		t.Errorf("got %v, want a denial", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/pki"
@@ -141,7 +142,7 @@ func jobWith(changes ...jobChange) core.Submission {
 
 func (f *fixture) queue(jobs ...core.Submission) core.JobID {
 	f.t.Helper()
-	return f.must(core.SubmitJobs{RequestKey: NewRequestKey(), Jobs: jobs}).(core.Submitted).Jobs[0]
+	return f.must(core.SubmitJobs{RequestKey: apiclient.NewRequestKey(), Jobs: jobs}).(core.Submitted).Jobs[0]
 }
 
 func (f *fixture) pending(changes ...jobChange) core.JobID { return f.queue(jobWith(changes...)) }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/client"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -38,7 +38,7 @@ func (s *site) signing(t *testing.T, streams *fakeStreams) *replica {
 }
 
 // aged returns a certificate with a lifetime of 40 minutes, and an option that presents it.
-func (s *site) aged(role pki.Role, name string, age time.Duration) (*x509.Certificate, Option) {
+func (s *site) aged(role pki.Role, name string, age time.Duration) (*x509.Certificate, apiclient.Option) {
 	signer, key, _ := pki.NewKey()
 	terms := pki.Terms{Holder: pki.Holder{Cluster: s.cluster, Role: role, Name: name}, Life: 40 * time.Minute}
 	cert, _ := s.authority.Issue(terms, signer.Public(), time.Now().Add(-age))
@@ -46,7 +46,7 @@ func (s *site) aged(role pki.Role, name string, age time.Duration) (*x509.Certif
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	return own.Leaf, WithTLS(s.trust.Client(func() *tls.Certificate { return &own }))
+	return own.Leaf, apiclient.WithTLS(s.trust.Client(func() *tls.Certificate { return &own }))
 }
 
 func wantRefusal(t *testing.T, err error, kind core.Kind, text string) {
@@ -87,14 +87,14 @@ func TestRenewalAndRevocationThroughAFollower(t *testing.T) {
 		t.Errorf("after the renewal to %+v the certificates are %+v (%v)", second, certs, err)
 	}
 
-	_, _, err = leader.local().RevokeCertificates(ctx, client.RevokeRequest{Role: "controller", Names: []string{"ctl-1"}})
+	_, _, err = leader.local().RevokeCertificates(ctx, apiclient.RevokeRequest{Role: "controller", Names: []string{"ctl-1"}})
 	wantRefusal(t, err, core.Conflict, "member transfer")
-	if _, _, err := follower.local().RevokeCertificates(ctx, client.RevokeRequest{Serials: []string{second.Serial}}); err != nil {
+	if _, _, err := follower.local().RevokeCertificates(ctx, apiclient.RevokeRequest{Serials: []string{second.Serial}}); err != nil {
 		t.Fatal(err)
 	}
 	_, err = agent.RenewCertificate(ctx, false)
 	wantRefusal(t, err, core.Denied, "certificate revoked: agent n2")
-	if events, err := leader.local().Audit(ctx, AuditFilter{}); err != nil ||
+	if events, err := leader.local().Audit(ctx, apiclient.AuditFilter{}); err != nil ||
 		!strings.Contains(events[len(events)-1].Target, "agent n2 serial "+second.Serial) {
 		t.Errorf("the audit log is %+v (%v)", events, err)
 	}
@@ -103,7 +103,7 @@ func TestRenewalAndRevocationThroughAFollower(t *testing.T) {
 	leader.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Rights: core.Rights{Admins: []string{"ann"}}}})
 	_, err = follower.clientAs(ann).RenewCertificate(ctx, false)
 	wantRefusal(t, err, core.Invalid, "rowel tls renew")
-	if _, _, err := leader.local().RevokeCertificates(ctx, client.RevokeRequest{Role: "user", Names: []string{"ann"}}); err != nil {
+	if _, _, err := leader.local().RevokeCertificates(ctx, apiclient.RevokeRequest{Role: "user", Names: []string{"ann"}}); err != nil {
 		t.Fatal(err)
 	}
 	_, err = follower.clientAs(ann).Status(ctx)

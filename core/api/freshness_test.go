@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/client"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
@@ -171,8 +171,8 @@ func TestLeaderChecksForwardedCredentialsAgain(t *testing.T) {
 		r.must(core.ReplaceSpec{Spec: core.ClusterSpec{Rights: core.Rights{Operators: []string{"ann", "bob", "eve"}}}})
 	}
 	follower.follows("ctl-1", leader.address)
-	callers := map[string]*Client{
-		"ann": follower.clientAs(client.WithToken(token.String())),
+	callers := map[string]*apiclient.Client{
+		"ann": follower.clientAs(apiclient.WithToken(token.String())),
 		"bob": follower.clientAs(s.as(pki.User, "bob", time.Now().Add(-5*time.Second))),
 		"eve": follower.clientAs(s.as(pki.User, "eve", time.Now())),
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/wire"
@@ -21,16 +22,16 @@ func TestHistoryFindsEachLiveRecordOnce(t *testing.T) {
 	r.must(core.SubmitJobs{RequestKey: "k", Jobs: []core.Submission{plain, array}})
 	r.must(core.CancelJobs{By: "bob", JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: 2, Index: new(uint32(1))}}}})
 	for name, c := range map[string]struct {
-		filter HistoryFilter
+		filter apiclient.HistoryFilter
 		want   []core.JobID // record 3 is the cancelled element
 	}{
-		"an array":                  {HistoryFilter{IDs: []core.JobID{2}}, []core.JobID{3, 2}},
-		"an element's record":       {HistoryFilter{IDs: []core.JobID{3}}, []core.JobID{3}},
-		"overlapping and wrong IDs": {HistoryFilter{IDs: []core.JobID{1, 1, 2, 3, 99}}, []core.JobID{3, 2, 1}},
-		"IDs and a user":            {HistoryFilter{IDs: []core.JobID{1, 2}, Users: []string{"ann"}}, []core.JobID{1}},
-		"a user, twice":             {HistoryFilter{Users: []string{"bob", "bob"}}, []core.JobID{3, 2}},
-		"pending":                   {HistoryFilter{States: []core.JobState{core.JobPending}}, []core.JobID{2, 1}},
-		"cancelled":                 {HistoryFilter{States: []core.JobState{core.JobCancelled}}, []core.JobID{3}},
+		"an array":                  {apiclient.HistoryFilter{IDs: []core.JobID{2}}, []core.JobID{3, 2}},
+		"an element's record":       {apiclient.HistoryFilter{IDs: []core.JobID{3}}, []core.JobID{3}},
+		"overlapping and wrong IDs": {apiclient.HistoryFilter{IDs: []core.JobID{1, 1, 2, 3, 99}}, []core.JobID{3, 2, 1}},
+		"IDs and a user":            {apiclient.HistoryFilter{IDs: []core.JobID{1, 2}, Users: []string{"ann"}}, []core.JobID{1}},
+		"a user, twice":             {apiclient.HistoryFilter{Users: []string{"bob", "bob"}}, []core.JobID{3, 2}},
+		"pending":                   {apiclient.HistoryFilter{States: []core.JobState{core.JobPending}}, []core.JobID{2, 1}},
+		"cancelled":                 {apiclient.HistoryFilter{States: []core.JobState{core.JobCancelled}}, []core.JobID{3}},
 	} {
 		jobs, _, err := r.local().History(t.Context(), c.filter)
 		var got []core.JobID

@@ -60,14 +60,14 @@ func TestWriteIsDoneOnceIfItHasAKey(t *testing.T) {
 		done      int
 		want      core.Code // of the second
 	}{
-		"with a key":      {reload, "k", nil, func(f *fixture) { f.atLevel(state.ReceiptsLevel) }, 1, ""},
+		"with a key":      {reload, "k", nil, func(f *fixture) { f.atLevel(feature.Receipts) }, 1, ""},
 		"without one":     {reload, "", nil, func(*fixture) {}, 2, ""},
 		"after a failure": {reload, "k", errInjected, func(*fixture) {}, 2, ""},
 		"a submission": {
 			wireconnect.JobServiceSubmitEachProcedure, "k", nil, func(f *fixture) { f.barrier = errInjected }, 2, "",
 		},
 		"a failed barrier":       {reload, "k", nil, func(f *fixture) { f.barrier = errInjected }, 0, injected},
-		"during an upgrade":      {reload, "k", nil, func(f *fixture) { f.atLevel(state.ReceiptsLevel - 1) }, 0, "feature_level_too_low"},
+		"during an upgrade":      {reload, "k", nil, func(f *fixture) { f.atLevel(feature.Receipts - 1) }, 0, "feature_level_too_low"},
 		"a delivery":             {signal, "k", nil, func(*fixture) {}, 1, ""},
 		"one that has failed":    {signal, "k", errInjected, func(*fixture) {}, 2, ""},
 		"one that may have run":  {signal, "k", unknown, func(*fixture) {}, 1, "earlier_attempt_interrupted"},

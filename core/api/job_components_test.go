@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/admit"
 	"github.com/rowelhq/rowel/core/wire"
@@ -19,11 +20,11 @@ func TestHeterogeneousJobNeedsANodeForEachComponent(t *testing.T) {
 	}
 	jobs := []core.Submission{sleepJob(uint32(os.Getuid())), sleepJob(uint32(os.Getuid()))}
 	core.JoinComponents(jobs)
-	submitted, err := r.local().Submit(t.Context(), NewRequestKey(), jobs)
+	submitted, err := r.local().Submit(t.Context(), apiclient.NewRequestKey(), jobs)
 	if err != nil || !strings.Contains(strings.Join(submitted.Notes, "\n"), "needs its own nodes") {
 		t.Fatalf("got the notes %q, %v", submitted.Notes, err)
 	}
-	listed, err := r.local().JobSummaries(t.Context(), JobFilter{IDs: submitted.Jobs[:1]})
+	listed, err := r.local().JobSummaries(t.Context(), apiclient.JobFilter{IDs: submitted.Jobs[:1]})
 	if err != nil || len(listed) != 2 || listed[1].DisplayID() != "1+1" {
 		t.Errorf("the leader's ID lists %+v, %v", listed, err)
 	}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"testing"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/state"
@@ -33,7 +34,7 @@ func TestPartitionsAdmitJobsByUnixGroup(t *testing.T) {
 	submit := func(partition string) (core.JobID, error) {
 		job := sleepJob(uint32(uid))
 		job.Spec.GID, job.Spec.Partition, job.Spec.Terms = uint32(gid), partition, &core.Terms{Groups: "no-such-group"}
-		submitted, err := r.local().Submit(t.Context(), NewRequestKey(), []core.Submission{job})
+		submitted, err := r.local().Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{job})
 		if err != nil {
 			return 0, err
 		}
@@ -71,7 +72,7 @@ func TestPendingJobsFollowTheGroupsOfTheirPartition(t *testing.T) {
 	}
 	job := sleepJob(uint32(uid))
 	job.Spec.GID = uint32(gid)
-	submitted, err := r.local().Submit(t.Context(), NewRequestKey(), []core.Submission{job})
+	submitted, err := r.local().Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{job})
 	if err != nil {
 		t.Fatal(err)
 	}

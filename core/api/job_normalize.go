@@ -1,6 +1,7 @@
 package api
 
 import (
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/admit"
@@ -12,7 +13,7 @@ import (
 func (d commandBuilder) normalize(q *wire.SubmitRequest) (command core.SubmitJobs, _ error) {
 	command.RequestKey = q.GetRequestKey()
 	if command.RequestKey == "" {
-		command.RequestKey = NewRequestKey()
+		command.RequestKey = apiclient.NewRequestKey()
 	}
 	for i, submission := range q.GetJobs() {
 		job, err := wire.ToSubmission(submission)

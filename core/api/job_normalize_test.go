@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
@@ -20,7 +21,7 @@ func TestStrictModeWidensNodeRanges(t *testing.T) {
 		job := sleepJob(uint32(os.Getuid()))
 		job.Spec.Nodes, job.Spec.MaxNodes, job.Spec.Tasks, job.Spec.CPUsPerTask = 2, 4, 6, 2
 		job.Spec.Terms, job.Options = &core.Terms{TasksPerNode: 3, GresPerTask: "gpu:1"}, strings.Fields(options)
-		submitted, err := client.Submit(t.Context(), NewRequestKey(), []core.Submission{job})
+		submitted, err := client.Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{job})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -65,7 +66,7 @@ func TestKeysOverrideTheModeOfASubmission(t *testing.T) {
 		for partition, want := range map[string]bool{"": strict, "other": !strict} {
 			job := sleepJob(uint32(os.Getuid()))
 			job.Spec.Partition, job.Spec.MaxNodes, job.Options = partition, 2, []string{"nodes"}
-			submitted, err := r.local().Submit(t.Context(), NewRequestKey(), []core.Submission{job})
+			submitted, err := r.local().Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{job})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -73,7 +74,7 @@ func TestKeysOverrideTheModeOfASubmission(t *testing.T) {
 				t.Errorf("strict %v, partition %q: widened %v", strict, partition, got)
 			}
 			job.Spec.CPUsPerTask = 5
-			if _, err := r.local().Submit(t.Context(), NewRequestKey(), []core.Submission{job}); (err != nil) != want {
+			if _, err := r.local().Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{job}); (err != nil) != want {
 				t.Errorf("strict %v, partition %q: an infeasible job gives %v", strict, partition, err)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"google.golang.org/protobuf/testing/protocmp"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -34,11 +35,11 @@ func TestJobSummariesLackOnlyWhatIsDocumented(t *testing.T) {
 	r := alone(t, false)
 	r.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Accounts: []core.Account{{Name: "physics"}}}})
 	submitVaried(r)
-	whole, err := r.local().Jobs(t.Context(), JobFilter{All: true})
+	whole, err := r.local().Jobs(t.Context(), apiclient.JobFilter{All: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	summaries, err := r.local().JobSummaries(t.Context(), JobFilter{All: true})
+	summaries, err := r.local().JobSummaries(t.Context(), apiclient.JobFilter{All: true})
 	if err != nil || len(summaries) != 24 {
 		t.Fatalf("got %d jobs, %v", len(summaries), err)
 	}

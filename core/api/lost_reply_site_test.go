@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
@@ -111,9 +112,9 @@ func (s *lossySite) takeEffects() []string {
 	return effects
 }
 
-func (s *lossySite) admin(address string) *Client {
+func (s *lossySite) admin(address string) *apiclient.Client {
 	s.asked = []string{address}
-	c, err := NewClient([]string{address}, time.Minute, s.pki.as(pki.User, "root", time.Now()))
+	c, err := apiclient.New([]string{address}, apiclient.WithRetryTimeout(time.Minute), s.pki.as(pki.User, "root", time.Now()))
 	if err != nil {
 		s.t.Fatal(err)
 	}

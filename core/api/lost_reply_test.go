@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api/client"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
@@ -81,14 +81,14 @@ func (s *lossySite) populate() {
 }
 
 // everyWrite returns a call of each write, which returns what its user sees apart from times and random values.
-func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() (any, error) {
+func everyWrite(ctx context.Context, s *lossySite, c *apiclient.Client) map[string]func() (any, error) {
 	controlled := func(done core.Controlled, err error) (any, error) { return fmt.Sprintf("%+v", done), err }
 	var saved bytes.Buffer
 	snapshot, _ := s.store.Snapshot()
 	_, _ = snapshot.WriteTo(&saved)
 	return map[string]func() (any, error){
 		wireconnect.JobServiceSubmitProcedure: func() (any, error) {
-			done, err := c.Submit(ctx, NewRequestKey(), []core.Submission{sleepJob(0)})
+			done, err := c.Submit(ctx, apiclient.NewRequestKey(), []core.Submission{sleepJob(0)})
 			return done.Jobs, err
 		},
 		wireconnect.JobTableServicePutProcedure: func() (any, error) {
@@ -129,7 +129,7 @@ func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() 
 		wireconnect.AutomationServiceControlRunsProcedure: func() (any, error) { return nil, c.ControlRuns(ctx, core.SkipRuns, []string{"1"}) },
 		wireconnect.NodePowerServiceRebootProcedure:       func() (any, error) { return nil, c.RebootNodes(ctx, core.RebootNodes{Names: []string{"n2"}}) },
 		wireconnect.CertificateServiceRevokeProcedure: func() (any, error) {
-			added, notes, err := c.RevokeCertificates(ctx, client.RevokeRequest{Serials: []string{"52:9f"}})
+			added, notes, err := c.RevokeCertificates(ctx, apiclient.RevokeRequest{Serials: []string{"52:9f"}})
 			return fmt.Sprint(len(added), notes), err
 		},
 		wireconnect.SpecServiceReplaceProcedure: func() (any, error) {
@@ -138,7 +138,7 @@ func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() 
 			return c.ReplaceSpec(ctx, &spec, seen, false)
 		},
 		wireconnect.SpecEditServiceEditProcedure: func() (any, error) {
-			return c.EditSpec(ctx, client.SpecFilter{}, func(spec *core.ClusterSpec) error {
+			return c.EditSpec(ctx, apiclient.SpecFilter{}, func(spec *core.ClusterSpec) error {
 				name := fmt.Sprint("a", len(spec.Accounts)) // a repeat would add another
 				spec.Accounts = append(spec.Accounts, core.Account{Name: name})
 				return nil
@@ -152,7 +152,7 @@ func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() 
 			return nil, c.RecordBackup(ctx, core.RecordBackup{Host: "ctl-1", Interval: time.Hour})
 		},
 		wireconnect.AccessServiceCreateTokenProcedure: func() (any, error) {
-			_, secret, err := c.CreateToken(ctx, client.TokenRequest{Name: "bob"})
+			_, secret, err := c.CreateToken(ctx, apiclient.TokenRequest{Name: "bob"})
 			if err != nil {
 				return nil, err
 			}
@@ -161,14 +161,14 @@ func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() 
 		},
 		wireconnect.AccessServiceRevokeTokenProcedure: func() (any, error) { return nil, c.RevokeToken(ctx, "known") },
 		wireconnect.AccessServiceEnrolProcedure: func() (any, error) {
-			_, secret, _ := c.CreateToken(ctx, client.TokenRequest{Role: core.TokenAgent, Name: "n3"})
+			_, secret, _ := c.CreateToken(ctx, apiclient.TokenRequest{Role: core.TokenAgent, Name: "n3"})
 			signer, _, _ := pki.NewKey()
 			request, _ := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, signer)
 			enrolled, err := c.Enrol(ctx, secret, request)
 			return fmt.Sprint(enrolled.GetName(), len(enrolled.GetCertificate()) > 0), err
 		},
 		wireconnect.SnapshotServiceRestoreProcedure: func() (any, error) {
-			return c.RestoreSnapshot(ctx, saved.Bytes(), client.RestoreOptions{}, nil)
+			return c.RestoreSnapshot(ctx, saved.Bytes(), apiclient.RestoreOptions{}, nil)
 		},
 		wireconnect.PluginServiceInstallProcedure: func() (any, error) {
 			plugin, duplicate, err := c.InstallPlugin(ctx, []byte("strict@5.0.0\n"), "", "", nil)
@@ -202,7 +202,7 @@ func everyWrite(ctx context.Context, s *lossySite, c *Client) map[string]func() 
 			return feed.SHA256, nil
 		},
 		wireconnect.SettingsServicePublishProcedure: func() (any, error) {
-			controller, err := NewClient(s.asked, time.Minute, s.pki.as(pki.Controller, "ctl-3", time.Now()))
+			controller, err := apiclient.New(s.asked, apiclient.WithRetryTimeout(time.Minute), s.pki.as(pki.Controller, "ctl-3", time.Now()))
 			if err != nil {
 				return nil, err
 			}
@@ -308,7 +308,7 @@ func TestRefusalOfARetryIsNoRefusalOfTheWrite(t *testing.T) {
 	s := newLossySite(t, wire.FeatureLevel)
 	token := s.issueToken("ann")
 	s.loseNext.Store(new(wireconnect.AccessServiceRevokeTokenProcedure))
-	if err := s.clientAs(client.WithToken(token.String())).RevokeToken(t.Context(), token.ID); core.KindOf(err) != core.Unknown {
+	if err := s.clientAs(apiclient.WithToken(token.String())).RevokeToken(t.Context(), token.ID); core.KindOf(err) != core.Unknown {
 		t.Errorf("a token revokes itself: %v", err)
 	}
 }

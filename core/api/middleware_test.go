@@ -18,6 +18,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
@@ -80,7 +81,7 @@ func TestIdleStrangersKeepNobodyOut(t *testing.T) {
 	known := r.clientAs(s.as(pki.User, "ann", time.Now()))
 	follow, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	if _, err := known.Jobs(follow, JobFilter{}); err != nil {
+	if _, err := known.Jobs(follow, apiclient.JobFilter{}); err != nil {
 		t.Fatal(err)
 	}
 	var idle []net.Conn
@@ -96,10 +97,10 @@ func TestIdleStrangersKeepNobodyOut(t *testing.T) {
 	if _, err := idle[0].Read(make([]byte, 1)); err == nil || isTimeout(err) {
 		t.Errorf("the first idle connection is still there: %v", err)
 	}
-	if _, err := known.Jobs(t.Context(), JobFilter{}); err != nil {
+	if _, err := known.Jobs(t.Context(), apiclient.JobFilter{}); err != nil {
 		t.Errorf("somebody who is known: %v", err)
 	}
-	if _, err := r.clientAs(s.as(pki.User, "bob", time.Now())).Jobs(t.Context(), JobFilter{}); err != nil {
+	if _, err := r.clientAs(s.as(pki.User, "bob", time.Now())).Jobs(t.Context(), apiclient.JobFilter{}); err != nil {
 		t.Errorf("somebody new: %v", err)
 	}
 }
@@ -154,8 +155,8 @@ func TestUserCannotTakeEveryConnection(t *testing.T) {
 	r := s.secured("ctl-1", state.New(), &sync.Mutex{})
 	bob := s.as(pki.User, "bob", time.Now())
 	r.server.userLimits.Connections = 2
-	ask := func(c *Client) error {
-		_, err := c.Jobs(t.Context(), JobFilter{})
+	ask := func(c *apiclient.Client) error {
+		_, err := c.Jobs(t.Context(), apiclient.JobFilter{})
 		return err
 	}
 	first, second, third := r.clientAs(bob), r.clientAs(bob), r.clientAs(bob)

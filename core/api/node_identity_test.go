@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/ratelimit"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
@@ -40,7 +41,7 @@ func withNodes(t testing.TB, credentials *pki.Credentials, others string) (*repl
 
 // run submits a job and starts it on n1.
 func (r *replica) run(job core.Submission) core.JobID {
-	id := r.must(core.SubmitJobs{RequestKey: NewRequestKey(), Jobs: []core.Submission{job}}).(core.Submitted).Jobs[0]
+	id := r.must(core.SubmitJobs{RequestKey: apiclient.NewRequestKey(), Jobs: []core.Submission{job}}).(core.Submitted).Jobs[0]
 	r.start(id)
 	return id
 }

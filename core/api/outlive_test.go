@@ -15,6 +15,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
@@ -148,7 +149,7 @@ func TestAuthorityThatDoesNotCountAnyMoreLetsNobodyIn(t *testing.T) {
 	s, other := newSite(t), newSite(t)
 	r := s.secured("ctl-1", state.New(), &sync.Mutex{})
 	ann := r.clientAs(s.as(pki.User, "ann", time.Now()))
-	if _, err := ann.Jobs(t.Context(), JobFilter{}); err != nil {
+	if _, err := ann.Jobs(t.Context(), apiclient.JobFilter{}); err != nil {
 		t.Fatal(err)
 	}
 	next := other.issue(pki.Controller, "ctl-1", time.Now())
@@ -162,7 +163,7 @@ func TestAuthorityThatDoesNotCountAnyMoreLetsNobodyIn(t *testing.T) {
 	if changed, err := r.server.config.Credentials.Reload(); !changed || err != nil {
 		t.Fatal(changed, err)
 	}
-	if _, err := ann.Jobs(t.Context(), JobFilter{}); core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "not signed by a trusted CA") {
+	if _, err := ann.Jobs(t.Context(), apiclient.JobFilter{}); core.KindOf(err) != core.Denied || !strings.Contains(err.Error(), "not signed by a trusted CA") {
 		t.Errorf("on the connection from before: %v", err)
 	}
 }

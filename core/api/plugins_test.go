@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
 	"github.com/rowelhq/rowel/core/state"
@@ -232,7 +233,7 @@ func TestPluginsAreShownRemovedAndRemembered(t *testing.T) {
 }
 
 // withPlugins returns a leading replica with some plugins, and an operator's client.
-func withPlugins(t *testing.T, refs ...string) (*replica, *Client) {
+func withPlugins(t *testing.T, refs ...string) (*replica, *apiclient.Client) {
 	t.Helper()
 	r := alone(t, false)
 	client := r.local()

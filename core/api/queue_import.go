@@ -40,7 +40,7 @@ func (s queueImportService) list(ctx context.Context, _ identity, q *wire.ListEx
 		Skipped: wire.FromIDRanges(view.SkippedIDs()), Lease: wire.FromImportLease(view.ImportLease()), Leases: view.Has(feature.ImportLeases),
 	}
 	for x := range view.ExternalJobs(core.JobID(q.GetFrom())) {
-		if size > MaxMessageBytes/4 {
+		if size > rpc.MaxMessageBytes/4 {
 			answer.Next = uint64(x.ID)
 			break
 		}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/history"
@@ -226,9 +227,9 @@ func (r *replica) end(id core.JobID, code int32) {
 	r.must(core.ReportJobs{Reports: []core.JobReport{{Job: id, Attempt: 1, State: core.JobFailed, Reason: core.ReasonNonZeroExitCode, ExitCode: code}}})
 }
 
-func (r *replica) client(addresses ...string) *Client {
+func (r *replica) client(addresses ...string) *apiclient.Client {
 	r.t.Helper()
-	client, err := NewClient(addresses, 2*time.Second)
+	client, err := apiclient.New(addresses, apiclient.WithRetryTimeout(2*time.Second))
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -236,7 +237,7 @@ func (r *replica) client(addresses ...string) *Client {
 	return client
 }
 
-func (r *replica) local() *Client { return r.client("unix:" + r.socket) }
+func (r *replica) local() *apiclient.Client { return r.client("unix:" + r.socket) }
 
 // fakeAgents has the output of every job: its streams' names.
 type fakeAgents struct {

@@ -276,8 +276,8 @@ const compressFrom = 16 << 10
 // Handler returns the API's HTTP handler.
 func (s *Server) Handler() http.Handler {
 	options := []connect.HandlerOption{
-		connect.WithReadMaxBytes(MaxMessageBytes),
-		connect.WithSendMaxBytes(MaxMessageBytes),
+		connect.WithReadMaxBytes(rpc.MaxMessageBytes),
+		connect.WithSendMaxBytes(rpc.MaxMessageBytes),
 		connect.WithCodec(textCodec{}),
 		connect.WithCompressMinBytes(compressFrom),
 		fastGzip(),

@@ -12,6 +12,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
@@ -19,7 +20,7 @@ import (
 )
 
 // save returns what a client saves, and how often it began.
-func save(t *testing.T, client *Client, stale bool) (saved string, begun int, err error) {
+func save(t *testing.T, client *apiclient.Client, stale bool) (saved string, begun int, err error) {
 	t.Helper()
 	var b bytes.Buffer
 	err = client.SaveSnapshot(t.Context(), stale, func(int64) (io.Writer, error) {
@@ -87,7 +88,7 @@ func TestRestoreThroughAFollowerReplacesTheLeadersState(t *testing.T) {
 	saved := leader.saved()
 	leader.must(core.SubmitJobs{RequestKey: "b", Jobs: []core.Submission{sleepJob(0), sleepJob(0)}})
 	sent := 0
-	restored, err := follower.client(follower.address).RestoreSnapshot(t.Context(), saved, RestoreOptions{}, func(n int) { sent = n })
+	restored, err := follower.client(follower.address).RestoreSnapshot(t.Context(), saved, apiclient.RestoreOptions{}, func(n int) { sent = n })
 	if want := (core.Restored{Jobs: 1, NextJob: 4}); err != nil || restored != want || sent != len(saved) {
 		t.Errorf("restored %+v after %d bytes of %d (%v), want %+v", restored, sent, len(saved), err, want)
 	}
@@ -103,7 +104,7 @@ func TestRestoreRefusesBeforeAnythingChanges(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		prepare func()
-		client  *Client
+		client  *apiclient.Client
 		data    []byte
 		kind    core.Kind
 	}{
@@ -114,7 +115,7 @@ func TestRestoreRefusesBeforeAnythingChanges(t *testing.T) {
 		{"full disk", func() { r.foreign, r.full = false, core.Errorf(core.Exhausted, "the disk is full") }, r.local(), saved, core.Exhausted},
 	} {
 		c.prepare()
-		if _, err := c.client.RestoreSnapshot(t.Context(), c.data, RestoreOptions{}, nil); core.KindOf(err) != c.kind {
+		if _, err := c.client.RestoreSnapshot(t.Context(), c.data, apiclient.RestoreOptions{}, nil); core.KindOf(err) != c.kind {
 			t.Errorf("%s: %v, want %s", c.name, err, c.kind)
 		}
 	}
@@ -122,7 +123,7 @@ func TestRestoreRefusesBeforeAnythingChanges(t *testing.T) {
 		t.Errorf("%d entries were written", index-before)
 	}
 	r.foreign, r.full = true, nil
-	if _, err := r.local().RestoreSnapshot(t.Context(), saved, RestoreOptions{Foreign: true}, nil); err != nil {
+	if _, err := r.local().RestoreSnapshot(t.Context(), saved, apiclient.RestoreOptions{Foreign: true}, nil); err != nil {
 		t.Errorf("another cluster's, on purpose: %v", err)
 	}
 }

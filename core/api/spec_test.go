@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
@@ -73,7 +74,7 @@ func TestLimitsSayWhatIsTaken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []LimitUsage{
+	want := []apiclient.LimitUsage{
 		{Count: cluster.Count{Scope: cluster.OfQOS, Name: "debug", Measure: cluster.CPUs}, Used: 0, Most: 3},
 		{Count: cluster.Count{Scope: cluster.OfQOS, Name: "debug", User: rpc.UserName(mine.Spec.UID), Measure: cluster.Submitted}, Used: 1, Most: 3},
 	}

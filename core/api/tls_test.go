@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/dispatch"
@@ -70,14 +71,14 @@ func (s *site) issue(role pki.Role, name string, from time.Time) pki.Files {
 }
 
 // as makes a client show a certificate.
-func (s *site) as(role pki.Role, name string, from time.Time) Option {
+func (s *site) as(role pki.Role, name string, from time.Time) apiclient.Option {
 	s.t.Helper()
 	files := s.issue(role, name, from)
 	own, err := tls.LoadX509KeyPair(files.Cert, files.Key)
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	return WithTLS(s.trust.Client(func() *tls.Certificate { return &own }))
+	return apiclient.WithTLS(s.trust.Client(func() *tls.Certificate { return &own }))
 }
 
 // credentials returns those of a controller.
@@ -107,9 +108,9 @@ func (r *replica) shows(holder pki.Holder) *connection {
 	return conn
 }
 
-func (r *replica) clientAs(option Option) *Client {
+func (r *replica) clientAs(option apiclient.Option) *apiclient.Client {
 	r.t.Helper()
-	client, err := NewClient([]string{r.address}, 2*time.Second, option)
+	client, err := apiclient.New([]string{r.address}, apiclient.WithRetryTimeout(2*time.Second), option)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -127,13 +128,13 @@ func TestRemoteCallersAreWhomTheirCertificatesName(t *testing.T) {
 	test.cluster = "test"
 	for _, tc := range []struct {
 		name string
-		as   Option
+		as   apiclient.Option
 		want string // in the refusal; empty: it may
 	}{
 		{"an operator", s.as(pki.User, "ann", now), ""},
 		{"a user", s.as(pki.User, "bob", now), "permission denied: user bob cannot drain nodes without the operator role (current role: user)"},
 		{"an agent", s.as(pki.Agent, "n1", now), "agents can only run jobs"},
-		{"nobody", WithTLS(s.trust.Client(nil)), "not authenticated"},
+		{"nobody", apiclient.WithTLS(s.trust.Client(nil)), "not authenticated"},
 		{"an operator of another cluster", test.as(pki.User, "ann", now), "but this is cluster prod"},
 		{"an operator of yesterday", s.as(pki.User, "ann", now.Add(-24*time.Hour)), "expired on"},
 		{"an operator by another authority", func(m *rpc.Options) {
@@ -160,7 +161,7 @@ func TestNobodySpeaksForOthersButControllers(t *testing.T) {
 	if err := bob.Drain(t.Context(), []string{"n1"}, "test"); core.KindOf(err) != core.Denied {
 		t.Errorf("through a follower bob drains a node: %v", err)
 	}
-	if jobs, err := bob.Jobs(t.Context(), JobFilter{}); err != nil || len(jobs) != 0 {
+	if jobs, err := bob.Jobs(t.Context(), apiclient.JobFilter{}); err != nil || len(jobs) != 0 {
 		t.Errorf("through a follower bob looks: %v, %v", jobs, err)
 	}
 	header := http.Header{}
@@ -207,16 +208,16 @@ func TestClientRefusesAControllerThatIsNone(t *testing.T) {
 	t.Parallel()
 	s, other := newSite(t), newSite(t)
 	impostor := other.secured("ctl-1", state.New(), &sync.Mutex{})
-	_, err := impostor.clientAs(s.as(pki.User, "ann", time.Now())).Jobs(t.Context(), JobFilter{})
+	_, err := impostor.clientAs(s.as(pki.User, "ann", time.Now())).Jobs(t.Context(), apiclient.JobFilter{})
 	if core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "not signed by a trusted CA") || strings.Contains(err.Error(), "check that one is running") {
 		t.Errorf("got %v", err)
 	}
 	plain := alone(t, false)
-	_, err = plain.clientAs(s.as(pki.User, "ann", time.Now())).Jobs(t.Context(), JobFilter{})
+	_, err = plain.clientAs(s.as(pki.User, "ann", time.Now())).Jobs(t.Context(), apiclient.JobFilter{})
 	if core.KindOf(err) != core.Unavailable || !strings.Contains(err.Error(), "TLS") {
 		t.Errorf("a controller without TLS: %v", err)
 	}
-	_, err = impostor.client(impostor.address).Jobs(t.Context(), JobFilter{})
+	_, err = impostor.client(impostor.address).Jobs(t.Context(), apiclient.JobFilter{})
 	if err == nil || !strings.Contains(err.Error(), "rowel login") {
 		t.Errorf("without TLS to a controller that has it: %v", err)
 	}
@@ -238,7 +239,7 @@ func TestIDTokensStandForTheirUsersButNotForRoot(t *testing.T) {
 	for token, want := range map[string]string{
 		"good.ann": "", "good.bob": "without the operator role", "good.root": "who is root here", "good.a b": "no valid user name", "bad": "does not count",
 	} {
-		client, err := NewClient([]string{r.address}, 2*time.Second, WithTLS(s.trust.Client(nil)), WithToken(token))
+		client, err := apiclient.New([]string{r.address}, apiclient.WithRetryTimeout(2*time.Second), apiclient.WithTLS(s.trust.Client(nil)), apiclient.WithToken(token))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,12 +7,7 @@ import (
 	"sort"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 )
-
-// SharesLevel is the feature level from which a job holds exactly what it requests, and may have unequal shares of its
-// nodes. Below it, every node is charged as much as the fullest.
-const SharesLevel = feature.Shares
 
 // Split is the choice that a request leaves to placement: the node count, and each node's part of two totals.
 //

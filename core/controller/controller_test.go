@@ -20,7 +20,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/probe"
 	"github.com/rowelhq/rowel/test/testenv"
@@ -32,7 +32,7 @@ import (
 func run(t testing.TB, change func(*config.Config)) (*Controller, *api.Client) {
 	t.Helper()
 	replica, _ := launch(t, change)
-	client, err := api.NewClient([]string{"unix:" + replica.SocketPath()}, 20*time.Second)
+	client, err := api.New([]string{"unix:" + replica.SocketPath()}, api.WithRetryTimeout(20*time.Second))
 	if err != nil {
 		t.Fatal(err)
 	}

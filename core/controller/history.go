@@ -1,9 +1,11 @@
 package controller
 
 import (
+	"slices"
 	"context"
 	"time"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/history"
@@ -104,7 +106,7 @@ type peerHistory struct {
 
 	server  string
 	address string
-	options []api.Option
+	options []apiclient.Option
 }
 
 // String returns the controller's server ID.
@@ -112,7 +114,7 @@ func (o peerHistory) String() string { return o.server }
 
 // Ended implements history.Other.
 func (o peerHistory) Ended(ctx context.Context, after history.Mark, limit int) ([]*core.Job, history.Mark, error) {
-	client, err := api.NewClient([]string{o.address}, peerHistoryTimeout, o.options...)
+	client, err := apiclient.New([]string{o.address}, append(slices.Clip(o.options), apiclient.WithRetryTimeout(peerHistoryTimeout))...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -122,7 +124,7 @@ func (o peerHistory) Ended(ctx context.Context, after history.Mark, limit int) (
 
 // EndedSteps implements history.OtherSteps.
 func (o peerHistory) EndedSteps(ctx context.Context, after history.Mark, limit int) ([]core.StepBatch, history.Mark, error) {
-	client, err := api.NewClient([]string{o.address}, peerHistoryTimeout, o.options...)
+	client, err := apiclient.New([]string{o.address}, append(slices.Clip(o.options), apiclient.WithRetryTimeout(peerHistoryTimeout))...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -154,7 +156,7 @@ func (c *Controller) peerHistories() []history.Other {
 		}
 		other := peerHistory{Peer: c.api.HistoryPeer(m.GetApiAddress()), server: m.GetServerId(), address: m.GetApiAddress()}
 		if c.credentials != nil {
-			other.options = append(other.options, api.WithTLS(c.credentials.Client()))
+			other.options = append(other.options, apiclient.WithTLS(c.credentials.Client()))
 		}
 		others = append(others, other)
 	}

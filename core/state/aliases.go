@@ -2,29 +2,12 @@ package state
 
 import (
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/lifecycle"
 	"github.com/rowelhq/rowel/core/state/internal/nodes"
 	"github.com/rowelhq/rowel/core/state/internal/receipts"
 	"github.com/rowelhq/rowel/core/state/internal/restore"
 )
-
-// StepsLevel is the feature level from which steps are recorded.
-const StepsLevel = feature.Steps
-
-// CompletingLevel is the feature level from which a job is COMPLETING while its epilogs run.
-const CompletingLevel = feature.Completing
-
-// ReceiptsLevel is the feature level from which writes leave receipts, and the idempotency keys of submissions last
-// at least core.IdempotencyKeyLife.
-const ReceiptsLevel = feature.Receipts
-
-// ResultsLevel is the feature level from which the result of a job's script counts before a failure of its nodes.
-const ResultsLevel = feature.Results
-
-// LevelOfStartsBesideSuspended is the feature level from which [core.JobSpec.StartsBesideSuspended] applies.
-const LevelOfStartsBesideSuspended = feature.StartsBesideSuspended
 
 // OmittedError replaces the errors about single jobs for which a receipt has no room.
 const OmittedError = receipts.OmittedError

@@ -31,7 +31,7 @@ func newView(d db.State) *View {
 // Level returns the cluster's feature level as of the view's index; 0 for a view without a store.
 func (v *View) Level() uint32 { return v.state.Level }
 
-// Has reports whether the cluster has reached the level of a feature, such as StepsLevel.
+// Has reports whether the cluster has reached the level of a feature, such as feature.Backlog.
 func (v *View) Has(feature uint32) bool { return v.state.Level >= feature }
 
 // Index returns the Raft index of the last entry in the view, 0 before the first.

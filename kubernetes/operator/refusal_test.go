@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	rowel "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/kubernetes/api/v1alpha1"
 	"github.com/rowelhq/rowel/kubernetes/operator"

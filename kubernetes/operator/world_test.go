@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
@@ -25,7 +26,7 @@ import (
 // world is a real controller, the operator, and a Kubernetes cluster without kubelets.
 type world struct {
 	t       *testing.T
-	cluster *api.Client
+	cluster *apiclient.Client
 	address string        // of the controller
 	objects client.Client // of Kubernetes, as its administrator
 	away    *sync.Mutex   // held while the operator must not look
@@ -40,7 +41,7 @@ func newWorld(t *testing.T, objects client.Client) *world {
 	w := &world{t: t, objects: objects, away: new(sync.Mutex)}
 	w.address = w.startController()
 	var err error
-	if w.cluster, err = api.NewClient([]string{w.address}, 10*time.Second); err != nil {
+	if w.cluster, err = apiclient.New([]string{w.address}, apiclient.WithRetryTimeout(10*time.Second)); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(w.cluster.Close)

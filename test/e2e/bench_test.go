@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // BenchmarkSubmit measures durable submissions through the API of real controllers, one
@@ -27,7 +27,7 @@ func BenchmarkSubmit(b *testing.B) {
 			b.Run(fmt.Sprintf("replicas=%d/clients=%d", controllers, clients), func(b *testing.B) {
 				c := newCluster(b, controllers, "")
 				job := c.script("bench", "true")
-				leader, err := api.NewClient([]string{c.leader().api}, 30*time.Second)
+				leader, err := api.New([]string{c.leader().api}, api.WithRetryTimeout(30*time.Second))
 				if err != nil {
 					b.Fatal(err)
 				}

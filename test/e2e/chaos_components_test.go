@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // componentProblem returns what is wrong with a leader and its second component in one state of the cluster, or "".

@@ -8,8 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
-	"github.com/rowelhq/rowel/core/api/client"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // The user whom only the cluster's name service knows. That is a file for each host, which its daemon sees as /etc/passwd.
@@ -83,7 +82,7 @@ func (c *chaos) failNameService(f chaosFault) func() {
 
 // directoryClient acts as the directory's user on a login node.
 func (c *chaos) directoryClient() *api.Client {
-	owner, err := api.NewClient(c.addresses(), serviceBound, client.WithDelegatedUser(loginNode, directoryUser, directoryUID))
+	owner, err := api.New(c.addresses(), api.WithRetryTimeout(serviceBound), api.WithDelegatedUser(loginNode, directoryUser, directoryUID))
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // chaosArraySize is the number of elements of each array.

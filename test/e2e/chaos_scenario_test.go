@@ -7,7 +7,7 @@ import (
 	"syscall"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // A scenario is a fault that brings jobs of its own. It begins its round, while the cluster is complete, and the round's

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // historyBound is how long a controller's history may lack finished jobs once the cluster is complete.

@@ -19,7 +19,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -170,7 +170,7 @@ func (c *cluster) runInImageAsNobody() {
 
 func (c *cluster) tellAsNobody() (ended *core.Job, output string) {
 	c.t.Helper()
-	root, err := api.NewClient([]string{"unix:" + filepath.Join(c.replicas[0].data, "rowel.sock")}, 10*time.Second)
+	root, err := api.New([]string{"unix:" + filepath.Join(c.replicas[0].data, "rowel.sock")}, api.WithRetryTimeout(10*time.Second))
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // BenchmarkArrayWithDependents runs arrays of 1,000 short jobs in turns on two clusters. On one, 5,000 held jobs wait

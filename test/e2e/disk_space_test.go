@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // leaves takes up the disk but for so many bytes, until the file that it returns is removed.
@@ -41,7 +41,7 @@ func TestNearlyFullDiskTakesNoJobInAndLetsTheOthersEnd(t *testing.T) {
 	release := filepath.Join(c.dir, "release")
 	running := c.submit(c.script("running", "while [ ! -e "+release+" ]; do sleep 0.05; done"))[0]
 	waiting := c.submit(c.script("waiting", ""))[0]
-	impatient, err := api.NewClient(c.addresses(), time.Nanosecond)
+	impatient, err := api.New(c.addresses(), api.WithRetryTimeout(time.Nanosecond))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"slices"
 	"context"
 	"strings"
 	"sync"
@@ -8,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // TestClientsCannotUseUpTheDescriptors gives each controller more waiting admins than it may open files.
@@ -38,7 +39,7 @@ func TestClientsCannotUseUpTheDescriptors(t *testing.T) {
 			const each = 150
 			for _, r := range c.replicas {
 				for range each {
-					client, err := api.NewClient([]string{r.api}, hangTimeout, r.options...)
+					client, err := api.New([]string{r.api}, append(slices.Clip(r.options), api.WithRetryTimeout(hangTimeout))...)
 					if err != nil {
 						t.Fatal(err)
 					}
@@ -71,7 +72,7 @@ func TestClientsCannotUseUpTheDescriptors(t *testing.T) {
 				t.Error("no client saw the job end")
 			}
 			eventually(t, hangTimeout, "a new client is served", func() bool {
-				client, err := api.NewClient(c.addresses(), hangTimeout, c.secure.options()...)
+				client, err := api.New(c.addresses(), append(slices.Clip(c.secure.options()), api.WithRetryTimeout(hangTimeout))...)
 				if err != nil {
 					t.Fatal(err)
 				}

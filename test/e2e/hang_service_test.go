@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // hangBounds limits the waits of a test.
@@ -52,7 +52,7 @@ func (c *cluster) newJobStream(job core.Submission) *jobStream {
 	c.t.Helper()
 	s := &jobStream{cluster: c, job: job}
 	for _, r := range c.replicas {
-		client, err := api.NewClient([]string{r.api}, hangTimeout)
+		client, err := api.New([]string{r.api}, api.WithRetryTimeout(hangTimeout))
 		if err != nil {
 			c.t.Fatal(err)
 		}

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"slices"
 	"bufio"
 	"cmp"
 	"context"
@@ -17,7 +18,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
@@ -89,7 +90,7 @@ func (c *cluster) form(controllers int, raft, extra string, disks ...*disk) *clu
 		r.process = startVersion(t, cmp.Or(c.binary, rowel), r.name, "controller", "-config", r.config)
 		c.replicas = append(c.replicas, r)
 	}
-	client, err := api.NewClient(c.addresses(), 30*time.Second, c.secure.options()...)
+	client, err := api.New(c.addresses(), append(slices.Clip(c.secure.options()), api.WithRetryTimeout(30*time.Second))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -167,7 +168,7 @@ func (c *cluster) leader() *replica {
 
 // leads reports whether the replica says that it leads.
 func (r *replica) leads() bool {
-	client, err := api.NewClient([]string{r.api}, time.Second, r.options...)
+	client, err := api.New([]string{r.api}, append(slices.Clip(r.options), api.WithRetryTimeout(time.Second))...)
 	if err != nil {
 		r.t.Fatal(err)
 	}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 const torture = "ROWEL_TORTURE"
@@ -138,7 +138,7 @@ func (c *cluster) keepSubmitting() (stop func() []core.JobID) {
 func (c *cluster) keepSubmittingOf(scriptBytes int) (stop func() []core.JobID) {
 	c.t.Helper()
 	quit, done := make(chan struct{}), make(chan []core.JobID)
-	client, err := api.NewClient(c.addresses(), 50*time.Millisecond)
+	client, err := api.New(c.addresses(), api.WithRetryTimeout(50*time.Millisecond))
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/test/network"
 )
@@ -58,7 +58,7 @@ func newWiredOn(t testing.TB, net *network.Network, n int, disks ...*disk) *wire
 		r.api = "unix:" + filepath.Join(r.data, "rowel.sock")
 		w.replicas = append(w.replicas, r)
 	}
-	w.client, err = api.NewClient(w.addresses(), 30*time.Second)
+	w.client, err = api.New(w.addresses(), api.WithRetryTimeout(30*time.Second))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -224,7 +224,7 @@ func (w *wired) wipe(i int) {
 // clientOf returns a client that knows one controller.
 func (w *wired) clientOf(i int) *api.Client {
 	w.t.Helper()
-	client, err := api.NewClient([]string{w.replicas[i].api}, 10*time.Second)
+	client, err := api.New([]string{w.replicas[i].api}, api.WithRetryTimeout(10*time.Second))
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -281,7 +281,7 @@ func (w *wired) checkWaits(i int, why string) {
 			w.t.Errorf("the log of %s has %q", r.name, never)
 		}
 	}
-	client, err := api.NewClient([]string{r.api}, time.Nanosecond)
+	client, err := api.New([]string{r.api}, api.WithRetryTimeout(time.Nanosecond))
 	if err != nil {
 		w.t.Fatal(err)
 	}

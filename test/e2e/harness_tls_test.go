@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -77,7 +77,7 @@ func (a *authority) options() []api.Option {
 // root returns a client on the controller's own machine.
 func (r *replica) root() *api.Client {
 	r.t.Helper()
-	client, err := api.NewClient([]string{"unix:" + filepath.Join(r.data, "rowel.sock")}, 20*time.Second)
+	client, err := api.New([]string{"unix:" + filepath.Join(r.data, "rowel.sock")}, api.WithRetryTimeout(20*time.Second))
 	if err != nil {
 		r.t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -102,7 +102,7 @@ func TestHistoryImportReachesEveryController(t *testing.T) {
 	lendMachineCode(t, leader.data)
 	leader.start()
 	for _, r := range c.replicas {
-		client, err := api.NewClient([]string{r.api}, hangTimeout)
+		client, err := api.New([]string{r.api}, api.WithRetryTimeout(hangTimeout))
 		if err != nil {
 			t.Fatal(err)
 		}

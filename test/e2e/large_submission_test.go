@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 func TestLargeSubmissionIsWholeAfterAFailover(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/test/network"
 )

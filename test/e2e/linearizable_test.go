@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // target is a job that clients submit under one request key.
@@ -92,7 +92,7 @@ func (w *wired) actors(random *rand.Rand, s *stage, h *history) []*actor {
 	w.t.Helper()
 	var all []*actor
 	add := func(repeat, patience time.Duration, addresses ...string) {
-		client, err := api.NewClient(addresses, repeat)
+		client, err := api.New(addresses, api.WithRetryTimeout(repeat))
 		if err != nil {
 			w.t.Fatal(err)
 		}
@@ -313,7 +313,7 @@ func (w *wired) readEverything(h *history, s *stage) {
 		known[job.name] = true
 	}
 	for i, r := range w.replicas {
-		client, err := api.NewClient([]string{r.api}, 20*time.Second)
+		client, err := api.New([]string{r.api}, api.WithRetryTimeout(20*time.Second))
 		if err != nil {
 			w.t.Fatal(err)
 		}
@@ -344,7 +344,7 @@ func (w *wired) readEverything(h *history, s *stage) {
 func (w *wired) awaitAgreement() {
 	w.t.Helper()
 	own := func(r *replica) string {
-		client, err := api.NewClient([]string{r.api}, time.Second)
+		client, err := api.New([]string{r.api}, api.WithRetryTimeout(time.Second))
 		if err != nil {
 			w.t.Fatal(err)
 		}

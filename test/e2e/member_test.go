@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // roles returns the role of each member, as `rowel member list` prints it.
@@ -33,7 +33,7 @@ func (c *cluster) roles() map[string]string {
 // mustRefuse fails the test if the controller serves anything but its own status.
 func (c *cluster) mustRefuse(r *replica) {
 	c.t.Helper()
-	client, err := api.NewClient([]string{r.api}, 100*time.Millisecond)
+	client, err := api.New([]string{r.api}, api.WithRetryTimeout(100*time.Millisecond))
 	if err != nil {
 		c.t.Fatal(err)
 	}

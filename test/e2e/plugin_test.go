@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // TestInstalledPluginsOutliveTheLeader installs plugins through a controller that does
@@ -19,7 +19,7 @@ func TestInstalledPluginsOutliveTheLeader(t *testing.T) {
 	c := newCluster(t, 3, "")
 	leader := c.leader()
 	follower := c.replicas[(c.indexOf(leader)+1)%3]
-	client, err := api.NewClient([]string{follower.api}, time.Minute)
+	client, err := api.New([]string{follower.api}, api.WithRetryTimeout(time.Minute))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestInstalledPluginsOutliveTheLeader(t *testing.T) {
 // pluginsOf returns the SHA-256s of what is installed, as one controller says, in order.
 func pluginsOf(t *testing.T, r *replica) []string {
 	t.Helper()
-	client, err := api.NewClient([]string{r.api}, 10*time.Second)
+	client, err := api.New([]string{r.api}, api.WithRetryTimeout(10*time.Second))
 	if err != nil {
 		t.Fatal(err)
 	}

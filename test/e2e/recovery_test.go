@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // TestOneOfThreeGoesOnAloneAfterRecovery loses two of three controllers for good. The third

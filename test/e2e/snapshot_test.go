@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // TestStateIsRestoredOnARunningCluster saves the state of three controllers, changes it
@@ -65,7 +65,7 @@ func TestStateIsRestoredOnARunningCluster(t *testing.T) {
 	want := []string{"goes-on RUNNING", "ends COMPLETED", "queued PENDING", "cancelled PENDING"}
 	for _, r := range c.replicas {
 		eventually(t, hangTimeout, r.name+" is ready", r.ready)
-		client, err := api.NewClient([]string{r.api}, 10*time.Second)
+		client, err := api.New([]string{r.api}, api.WithRetryTimeout(10*time.Second))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/test/testguest"
 )
@@ -166,7 +166,7 @@ func TestNoJobPassesWhileItsRuleLoads(t *testing.T) {
 			c.wantWarning("submissions and job updates wait for it")
 			long := c.script("long", "")
 			long.Spec.TimeLimit = time.Hour
-			once, err := api.NewClient(c.addresses(), time.Nanosecond)
+			once, err := api.New(c.addresses(), api.WithRetryTimeout(time.Nanosecond))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // BenchmarkTLS submits to a controller in TLS and to one without, by turns, and reports how
@@ -40,7 +40,7 @@ func (c *cluster) submitAll(b *testing.B, clients, jobs int) time.Duration {
 	began := time.Now()
 	for range clients {
 		group.Go(func() {
-			client, err := api.NewClient([]string{c.replicas[0].api}, 30*time.Second, c.replicas[0].options...)
+			client, err := api.New([]string{c.replicas[0].api}, append(slices.Clip(c.replicas[0].options), api.WithRetryTimeout(30*time.Second))...)
 			if err != nil {
 				b.Error(err)
 				return

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -30,7 +30,7 @@ func TestClusterInTLS(t *testing.T) {
 			through = r
 		}
 	}
-	client, err := api.NewClient([]string{through.api}, 20*time.Second, through.options...)
+	client, err := api.New([]string{through.api}, append(slices.Clip(through.options), api.WithRetryTimeout(20*time.Second))...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // BenchmarkFailingArray runs arrays of 1,000 jobs that fail by themselves, in turns on two clusters with a health check

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/semaphore"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
 	"github.com/rowelhq/rowel/core/api"
@@ -85,7 +86,7 @@ func startFleet(ctx context.Context, c *cluster, l *ledger) (*fleet, error) {
 		if err != nil {
 			return nil, err
 		}
-		n.dial = api.StandbyDialer(ctx, api.WithTLS(trust.Client(func() *tls.Certificate { return &certificate })))
+		n.dial = api.StandbyDialer(ctx, apiclient.WithTLS(trust.Client(func() *tls.Certificate { return &certificate })))
 		nodes[i] = n
 	}
 	for _, n := range nodes {

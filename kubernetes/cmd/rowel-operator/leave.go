@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 func leaveCommand() *cli.Command {
@@ -41,7 +41,7 @@ from the Raft configuration, so that the quorum no longer includes it. A pod tha
 			if err != nil {
 				return core.Errorf(core.Unavailable, "connect to Kubernetes: %w", err)
 			}
-			members, err := api.NewClient([]string{"unix:" + c.String("socket")}, 0)
+			members, err := api.New([]string{"unix:" + c.String("socket")})
 			if err != nil {
 				return err
 			}

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/pki"
@@ -67,7 +68,7 @@ func runOperator(c *cli.Context) error {
 		return err
 	}
 	controllers := strings.Split(c.String("address"), ",")
-	client, err := api.NewClient(controllers, 0, options...)
+	client, err := apiclient.New(controllers, options...)
 	if err != nil {
 		return err
 	}
@@ -131,7 +132,7 @@ func managerOptions(c *cli.Context) ctrl.Options {
 }
 
 // cluster returns how the controllers of the Rowel cluster are spoken to.
-func cluster(c *cli.Context, logger hclog.Logger) ([]api.Option, error) {
+func cluster(c *cli.Context, logger hclog.Logger) ([]apiclient.Option, error) {
 	files := pki.Files{CA: c.String("ca"), Cert: c.String("cert"), Key: c.String("key")}
 	if files == (pki.Files{}) {
 		logger.Warn("connecting to the Rowel cluster without TLS: set --ca, --cert and --key")
@@ -142,7 +143,7 @@ func cluster(c *cli.Context, logger hclog.Logger) ([]api.Option, error) {
 		return nil, err
 	}
 	go func() { _ = credentials.Follow(c.Context, logger.Named("tls")) }() // it only ends with the process
-	return []api.Option{api.WithTLS(credentials.Client())}, nil
+	return []apiclient.Option{apiclient.WithTLS(credentials.Client())}, nil
 }
 
 func logsOf(pods kubernetes.Interface) node.Logs {

@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/kubernetes/api/v1alpha1"
 	"github.com/rowelhq/rowel/kubernetes/test/plane"
 	"github.com/rowelhq/rowel/test/testenv"
@@ -153,7 +153,7 @@ tls {
 		return err
 	}
 	c.cleanups = append(c.cleanups, controller.Kill)
-	if c.rowel, err = api.NewClient([]string{c.socket()}, waitLimit); err != nil {
+	if c.rowel, err = api.New([]string{c.socket()}, api.WithRetryTimeout(waitLimit)); err != nil {
 		return err
 	}
 	c.cleanups = append(c.cleanups, c.rowel.Close)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/enrol"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/pki"
 )

@@ -1,6 +1,7 @@
 package daemoncmd
 
 import (
+	"slices"
 	"cmp"
 	"context"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/lite"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/agentcert"
@@ -113,7 +115,7 @@ func serveAgent(ctx context.Context, settings *following, version string, logger
 // openAgent reads the files of a compute or login node, and returns the function that serves it.
 func openAgent(ctx context.Context, settings *following, version string, logger hclog.Logger) (func(context.Context) error, error) {
 	loaded := settings.Config
-	var options []api.Option
+	var options []apiclient.Option
 	controllers := discovery.Open(loaded, logger)
 	socket := agentSocket(loaded, logger)
 	socket.Discovered = controllers.Addresses
@@ -131,7 +133,7 @@ func openAgent(ctx context.Context, settings *following, version string, logger 
 		go keeper.Run(ctx)
 		credentials := keeper.Credentials
 		socket.Credentials = credentials
-		options = append(options, api.WithTLS(credentials.Client()))
+		options = append(options, apiclient.WithTLS(credentials.Client()))
 		go func() { _ = credentials.Follow(ctx, logger.Named("tls")) }() // returns only when ctx is done
 	}
 	sync := syncOverNetwork(controllers, options)
@@ -288,9 +290,9 @@ func leanShim(logger hclog.Logger) func() []string {
 const fetchTimeout = time.Minute
 
 // fetchModule returns a function that downloads a health check module from a random controller.
-func fetchModule(controllers *discovery.List, options []api.Option) func(context.Context, *core.Activation) ([]byte, error) {
+func fetchModule(controllers *discovery.List, options []apiclient.Option) func(context.Context, *core.Activation) ([]byte, error) {
 	return func(ctx context.Context, a *core.Activation) ([]byte, error) {
-		client, err := api.NewClient(controllers.Shuffled(), fetchTimeout, options...)
+		client, err := apiclient.New(controllers.Shuffled(), append(slices.Clip(options), apiclient.WithRetryTimeout(fetchTimeout))...)
 		if err != nil {
 			return nil, err
 		}

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/remote"
@@ -38,7 +39,7 @@ import (
 const defaultDevPort = 6817
 
 // Console serves the web console until ctx is done, and returns a link that signs the client's user in.
-type Console func(ctx context.Context, c *config.Config, owner *api.Client, logger hclog.Logger) (link string, wait func(), err error)
+type Console func(ctx context.Context, c *config.Config, owner *apiclient.Client, logger hclog.Logger) (link string, wait func(), err error)
 
 // Dev returns the command "rowel dev".
 func Dev(console Console) *cli.Command {
@@ -179,7 +180,7 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string, console Co
 	if err != nil {
 		return agentError(err)
 	}
-	client, err := api.NewClient([]string{address}, api.DefaultPatience)
+	client, err := apiclient.New([]string{address})
 	if err != nil {
 		return err
 	}
@@ -227,7 +228,7 @@ func awaitWasm(ctx context.Context, replica *controller.Controller, to io.Writer
 }
 
 // devSession runs argv as a job. Without argv it prints instructions and waits for ctx.
-func devSession(ctx context.Context, c *cli.Context, client *api.Client, loaded *config.Config, argv []string, console Console) error {
+func devSession(ctx context.Context, c *cli.Context, client *apiclient.Client, loaded *config.Config, argv []string, console Console) error {
 	if err := waitForNode(ctx, client, loaded.Name); err != nil {
 		return err
 	}
@@ -258,7 +259,7 @@ func devSession(ctx context.Context, c *cli.Context, client *api.Client, loaded 
 }
 
 // waitForNode waits until the agent has registered.
-func waitForNode(ctx context.Context, client *api.Client, name string) error {
+func waitForNode(ctx context.Context, client *apiclient.Client, name string) error {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
 	for {
@@ -274,7 +275,7 @@ func waitForNode(ctx context.Context, client *api.Client, name string) error {
 }
 
 // devConsole prints instructions, and serves the console until ctx is done.
-func devConsole(ctx context.Context, c *cli.Context, client *api.Client, loaded config.Config, console Console) error {
+func devConsole(ctx context.Context, c *cli.Context, client *apiclient.Client, loaded config.Config, console Console) error {
 	address := config.SocketPrefix + filepath.Join(loaded.DataDir, controller.SocketName)
 	loaded.Web.Controllers = []string{address}
 	log := supervisor.NewLogQueue(c.App.ErrWriter)
@@ -315,7 +316,7 @@ Press Ctrl-C to stop it.
 }
 
 // printRunSummary prints the job's result and the policy that placed it. policy is the status at its submission.
-func printRunSummary(ctx context.Context, client *api.Client, jobs []*core.Job, policy *wire.PolicyStatus, to io.Writer) {
+func printRunSummary(ctx context.Context, client *apiclient.Client, jobs []*core.Job, policy *wire.PolicyStatus, to io.Writer) {
 	if len(jobs) == 0 || len(jobs[0].Placements) == 0 {
 		return // the job's error is reported separately
 	}

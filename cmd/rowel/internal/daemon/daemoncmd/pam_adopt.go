@@ -11,8 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
-	"github.com/rowelhq/rowel/core/api"
-	"github.com/rowelhq/rowel/core/api/client"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 )
 
@@ -58,7 +57,7 @@ func runPAMAdopt(c *cli.Context) error {
 		return command.UsageErrorf("%s: unsupported PAM_TYPE %.40q: run it from pam_exec in the account stack or with "+
 			"type=open_session, or give --check", command.Name(c), stage)
 	}
-	account, err := client.PatientAccounts().User(name)
+	account, err := api.PatientAccounts().User(name)
 	if err != nil {
 		return core.Errorf(core.Denied, "access denied: %w", err)
 	}
@@ -86,7 +85,7 @@ func runPAMAdopt(c *cli.Context) error {
 
 func runningJobsOf(name string) func(context.Context, string) ([]*core.Job, error) {
 	return func(ctx context.Context, address string) ([]*core.Job, error) {
-		client, err := api.NewClient([]string{address}, jobListTimeout)
+		client, err := api.New([]string{address}, api.WithRetryTimeout(jobListTimeout))
 		if err != nil {
 			return nil, err
 		}

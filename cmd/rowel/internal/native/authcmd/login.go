@@ -1,6 +1,7 @@
 package authcmd
 
 import (
+	"slices"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -10,7 +11,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/remote"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/oidc"
 )
@@ -55,7 +56,7 @@ func runLogin(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	client, err := api.NewClient(l.Addresses, c.Duration("patience"), options...)
+	client, err := api.New(l.Addresses, append(slices.Clip(options), api.WithRetryTimeout(c.Duration("patience")))...)
 	if err != nil {
 		return command.UsageErrorf("login: %w", err)
 	}

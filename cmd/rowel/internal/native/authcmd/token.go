@@ -13,7 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/view"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // tokenCreateOutput is the JSON output of token create and join-token.
@@ -87,7 +87,7 @@ request names: see docs/rest-api.md.`,
 			if strings.Contains(c.Args().First(), ",") {
 				return command.UsageErrorf("%s: a token is for one user: create one for each", command.Name(c))
 			}
-			return CreateToken(c, api.NewToken{
+			return CreateToken(c, api.TokenRequest{
 				Name: c.Args().First(), Most: c.String("role"), Comment: c.String("comment"), Life: c.Duration("for"), ActsFor: c.String("acts-for"),
 			})
 		},
@@ -103,7 +103,7 @@ func CheckLife(c *cli.Context) error {
 }
 
 // CreateToken creates a token, and prints it with its secret.
-func CreateToken(c *cli.Context, wanted api.NewToken) error {
+func CreateToken(c *cli.Context, wanted api.TokenRequest) error {
 	if err := CheckLife(c); err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/shipped"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/inputfile"
 )
 

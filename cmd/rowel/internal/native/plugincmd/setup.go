@@ -9,7 +9,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/pluginnames"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/shipped"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // pluginSetupOutput is the JSON output of plugin setup.

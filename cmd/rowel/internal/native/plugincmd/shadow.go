@@ -16,7 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/pluginnames"
 	"github.com/rowelhq/rowel/cmd/rowel/notation"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/shadow"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/pluginsource"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/scripts"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/scaffold"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/runcmd"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -90,7 +90,7 @@ func attach(t *testing.T, j *core.Job) *attached {
 	f := rowel.NewFakeAPI(t)
 	f.Jobs = []*core.Job{j}
 	f.JobsEnded = make(chan struct{})
-	client, err := api.NewClient([]string{f.Address}, time.Second)
+	client, err := api.New([]string{f.Address}, api.WithRetryTimeout(time.Second))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/shipped"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/acctedit"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/plugin"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/pluginsource"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/scripts"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // planScripts makes the modules of the Lua scripts that the cluster lacks. In the specification, it replaces a script's

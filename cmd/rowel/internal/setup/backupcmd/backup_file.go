@@ -20,7 +20,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/setup/recovery"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/consensus"
 	"github.com/rowelhq/rowel/core/controller"
 	"github.com/rowelhq/rowel/core/inputfile"

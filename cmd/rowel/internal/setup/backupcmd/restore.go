@@ -13,8 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/view"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
-	"github.com/rowelhq/rowel/core/api/client"
+	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
 )
@@ -253,7 +252,7 @@ func (r *restorer) writeResult(restored core.Restored) error {
 	return command.Printf(r.Context, r.out, "Restored %s: %d jobs; the next job ID is %d\n%s", r.out.File, r.out.Jobs, r.out.NextJob, notes)
 }
 
-func (r *restorer) writePreview(preview client.RestorePreview, withHistory bool) error {
+func (r *restorer) writePreview(preview api.RestorePreview, withHistory bool) error {
 	r.take(preview.Restored)
 	r.out.Effects, r.out.Omitted = append([]core.RestoreEffect{}, preview.Effects...), preview.Omitted
 	var b strings.Builder

@@ -12,7 +12,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/shipped"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/setup"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // initOutput is the JSON output of init.

@@ -7,7 +7,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/authcmd"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/api"
+	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // JoinToken returns the command "rowel join-token".
@@ -42,7 +42,7 @@ not print it. Repeat it to renew the token. Requires the admin role, and tls.ca_
 			if role == core.TokenUser {
 				return command.UsageErrorf(`join-token: users need an API token: run "rowel token create %s"`, c.Args().Get(1))
 			}
-			wanted := api.NewToken{
+			wanted := api.TokenRequest{
 				Role: role, Name: c.Args().Get(1), Life: c.Duration("for"), Reusable: c.Bool("reusable"), Comment: c.String("comment"),
 			}
 			if c.IsSet("image") {
