@@ -2,7 +2,6 @@ package core
 
 import (
 	"iter"
-
 )
 
 // BudgetPlugin is the automation that counts the usage of budgets.

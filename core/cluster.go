@@ -273,13 +273,11 @@ type PriorityRules struct {
 	HalfLife Duration `json:"half_life,omitempty"` // half-life of usage decay; 0: 7 days
 	Billing  Billing  `json:"billing,omitzero"`
 
-	// ProrateShards bills a shard without a weight as its part of a GPU; otherwise it is free. Unset, it is false only in
-	// strict mode. It applies to the weights of partitions too, and requires feature level 6.
+	// ProrateShards bills a shard without a weight as its part of a GPU; otherwise it is free. Unset, it is false.
+	// It applies to the weights of partitions too, and requires feature level 6.
 	ProrateShards *bool `json:"prorate_shards,omitempty"`
 
-	// SlurmSprio has sprio omit the base priority and ineligible jobs. Unset, it is true only in strict mode. It requires
-	// feature level 7.
-	SlurmSprio *bool `json:"slurm_sprio,omitempty"`
+	SlurmSprio *bool `json:"slurm_sprio,omitempty" hcl:"-"` // retired; see ClusterSpec.WithoutRetiredKeys
 
 	// BillingMode combines the weighted resources, also in partitions. Empty: BillingSum. It requires feature level 6.
 	BillingMode string `json:"billing_mode,omitempty"`

@@ -33,7 +33,7 @@ const (
 	BlockNodes            = "node" // all of them, because their order matters
 	BlockOptionalAccounts = "optional_accounts"
 	BlockRights           = "rights"
-	BlockSlurm            = "slurm" // only its key strict
+	BlockSlurm            = "slurm" // only in stored logs: the retired key strict
 )
 
 // String returns the key as messages name it.

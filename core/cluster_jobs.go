@@ -4,14 +4,12 @@ import (
 	"cmp"
 	"math"
 	"time"
-
-	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // JobRules holds the defaults and limits for requests, of the cluster or of one partition. A partition inherits what
 // it leaves unset. They require feature level 5.
 type JobRules struct {
-	// Requeue is the default for batch jobs: true for --requeue, false for --no-requeue. Unset, it is true in strict mode.
+	// Requeue is the default for batch jobs: true for --requeue, false for --no-requeue. Unset, it is true.
 	Requeue    *bool    `json:"requeue,omitempty"`
 	WholeNodes *bool    `json:"whole_nodes,omitempty"`  // every job is exclusive
 	WholeCores *bool    `json:"whole_cores,omitempty"`  // jobs share no core
@@ -33,23 +31,20 @@ type JobRules struct {
 
 	Oversubscribe Oversubscribe `json:"oversubscribe,omitzero"` // jobs share CPUs if none are idle
 
-	// These require feature level 6. Unset, they are true only in strict mode.
-	ZeroMeansAllMemory      *bool `json:"zero_means_all_memory,omitempty"`     // --mem=0 takes all the memory of its nodes
-	PreferMostNodes         *bool `json:"prefer_most_nodes,omitempty"`         // --nodes=2-4 takes as many as are free
-	RefuseInfeasible        *bool `json:"refuse_infeasible,omitempty"`         // no job waits for nodes that do not exist
-	RequeueFinishedElements *bool `json:"requeue_finished_elements,omitempty"` // also of an array that has unfinished ones
+	ZeroMeansAllMemory *bool `json:"zero_means_all_memory,omitempty" hcl:"-"` // retired; see ClusterSpec.WithoutRetiredKeys
+	PreferMostNodes    *bool `json:"prefer_most_nodes,omitempty" hcl:"-"`     // retired
 
-	// DenyOnLimit refuses a job that alone exceeds a limit; otherwise it waits. It requires feature level 6. Unset, it is
-	// false only in strict mode, and there only if the cluster entered that mode at level 6 or later.
+	// RefuseInfeasible refuses a job that no node could ever run; otherwise it waits. Unset, it is true.
+	RefuseInfeasible *bool `json:"refuse_infeasible,omitempty"`
+
+	RequeueFinishedElements *bool `json:"requeue_finished_elements,omitempty" hcl:"-"` // retired
+
+	// DenyOnLimit refuses a job that alone exceeds a limit; otherwise it waits. Unset, it is false.
 	DenyOnLimit *bool `json:"deny_on_limit,omitempty"`
 
-	// These require feature level 6. Unset, they are true only in strict mode, the first not with DenyOnLimit.
-	SlurmTimeLimits *bool `json:"slurm_time_limits,omitempty"` // default time limits and operators' changes follow Slurm's rules
-	RecountLicenses *bool `json:"recount_licenses,omitempty"`  // a reserved license that is in use counts twice against other jobs
-
-	// ReportLostAccess reports an applied update as failed if no partition of the job would accept it now. It requires feature
-	// level 7. Unset, it is true only in strict mode.
-	ReportLostAccess *bool `json:"report_lost_access,omitempty"`
+	SlurmTimeLimits  *bool `json:"slurm_time_limits,omitempty" hcl:"-"`  // retired
+	RecountLicenses  *bool `json:"recount_licenses,omitempty" hcl:"-"`   // retired
+	ReportLostAccess *bool `json:"report_lost_access,omitempty" hcl:"-"` // retired
 
 	// These require feature level 6. JobRulesOf has their defaults.
 	MaxFailedStarts *uint32   `json:"max_failed_starts,omitempty"` // a job is held after so many starts of which nothing ran
@@ -125,16 +120,13 @@ func (m MemoryRule) inheriting(from MemoryRule) MemoryRule {
 	return m
 }
 
-// JobRulesOf returns the rules in effect in a partition. It resolves strict mode, and sets every pointer of feature level 6.
+// JobRulesOf returns the rules in effect in a partition. It sets Requeue, and every pointer of feature level 6 that is
+// not retired.
 func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
-	own, all, strict := p.Jobs, &s.Jobs, new(s.Slurm.Strict)
-	if *strict {
-		own.Requeue = cmp.Or(own.Requeue, all.Requeue, strict)
-	}
+	own, all := p.Jobs, &s.Jobs
 	own.DefaultMemory.PerCPU = cmp.Or(own.DefaultMemory.PerCPU, p.MemPerCPU)
-	denies := cmp.Or(own.DenyOnLimit, all.DenyOnLimit, new(!*strict))
 	return JobRules{
-		Requeue:         cmp.Or(own.Requeue, all.Requeue),
+		Requeue:         cmp.Or(own.Requeue, all.Requeue, new(true)),
 		WholeNodes:      cmp.Or(own.WholeNodes, all.WholeNodes),
 		WholeCores:      cmp.Or(own.WholeCores, all.WholeCores),
 		YieldToTiers:    cmp.Or(own.YieldToTiers, all.YieldToTiers),
@@ -148,14 +140,8 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		MaxMemory:       own.MaxMemory.inheriting(all.MaxMemory),
 		Oversubscribe:   cmp.Or(own.Oversubscribe, all.Oversubscribe),
 
-		ZeroMeansAllMemory:      cmp.Or(own.ZeroMeansAllMemory, all.ZeroMeansAllMemory, strict),
-		PreferMostNodes:         cmp.Or(own.PreferMostNodes, all.PreferMostNodes, strict),
-		RefuseInfeasible:        cmp.Or(own.RefuseInfeasible, all.RefuseInfeasible, strict),
-		RequeueFinishedElements: cmp.Or(own.RequeueFinishedElements, all.RequeueFinishedElements, strict),
-		DenyOnLimit:             denies,
-		SlurmTimeLimits:         cmp.Or(own.SlurmTimeLimits, all.SlurmTimeLimits, new(*strict && !*denies)),
-		RecountLicenses:         cmp.Or(own.RecountLicenses, all.RecountLicenses, strict),
-		ReportLostAccess:        cmp.Or(own.ReportLostAccess, all.ReportLostAccess, strict),
+		RefuseInfeasible:        cmp.Or(own.RefuseInfeasible, all.RefuseInfeasible, new(true)),
+		DenyOnLimit:             cmp.Or(own.DenyOnLimit, all.DenyOnLimit, new(false)),
 		MaxFailedStarts:         cmp.Or(own.MaxFailedStarts, all.MaxFailedStarts, new(uint32(3))),
 		MaxPeerRestarts:         cmp.Or(own.MaxPeerRestarts, all.MaxPeerRestarts, new(uint32(5))),
 		RecoveryGrace:           cmp.Or(own.RecoveryGrace, all.RecoveryGrace, new(Duration(2*time.Second))),
@@ -170,28 +156,6 @@ func (s *ClusterSpec) JobRulesOf(p *Partition) JobRules {
 		StoreFailedEnvironments: all.StoreFailedEnvironments,
 		FailedEnvironmentsFor:   all.FailedEnvironmentsFor,
 	}
-}
-
-// PreserveDefaultsOf is SlurmSettings.PreserveDefaultsOf for the whole specification.
-func (s *ClusterSpec) PreserveDefaultsOf(level uint32) {
-	s.Slurm.PreserveDefaultsOf(level)
-	if level > 0 && level < feature.UpgradedFrom {
-		s.Jobs.StoreFailedEnvironments = cmp.Or(s.Jobs.StoreFailedEnvironments, new(false))
-	}
-}
-
-// PreserveStrictDefaults sets the unset keys whose defaults in strict mode have changed with feature level 6 to their
-// earlier values.
-func (s *ClusterSpec) PreserveStrictDefaults() {
-	if s.Slurm.Strict {
-		s.Jobs.DenyOnLimit = cmp.Or(s.Jobs.DenyOnLimit, new(true))
-		s.Priority.SlurmSprio = cmp.Or(s.Priority.SlurmSprio, new(false))
-	}
-}
-
-// ProratesShards returns PriorityRules.ProrateShards, with strict mode resolved.
-func (s *ClusterSpec) ProratesShards() bool {
-	return *cmp.Or(s.Priority.ProrateShards, new(!s.Slurm.Strict))
 }
 
 // GivesWholeNodes reports whether every job is exclusive.

@@ -5,16 +5,13 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-
-	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // SlurmSettings is the specification's slurm block. It requires feature level 4.
 type SlurmSettings struct {
-	// Strict selects Slurm's behaviour wherever Rowel's default differs from it.
-	Strict      bool   `json:"strict,omitempty"`
-	MPIDefault  string `json:"mpi_default,omitempty"`  // of steps without --mpi; empty: MPIAuto
-	ClusterName string `json:"cluster_name,omitempty"` // empty: DefaultClusterName
+	Strict      bool   `json:"strict,omitempty" hcl:"-"` // retired; see ClusterSpec.WithoutRetiredKeys
+	MPIDefault  string `json:"mpi_default,omitempty"`    // of steps without --mpi; empty: MPIAuto
+	ClusterName string `json:"cluster_name,omitempty"`   // empty: DefaultClusterName
 
 	// These require feature level 6.
 	PropagateLimits string `json:"propagate_limits,omitempty"` // the ulimits of jobs without --propagate, comma-separated
@@ -24,11 +21,10 @@ type SlurmSettings struct {
 	UseInteractiveStep     bool   `json:"use_interactive_step,omitempty"`     // salloc opens its shell on the job's first node
 	InteractiveStepOptions string `json:"interactive_step_options,omitempty"` // see InteractiveStep
 
-	// These require feature level 8. PreserveDefaultsOf sets them in an upgraded cluster.
-	PrivateTmpDir    *bool `json:"private_tmpdir,omitempty"`    // a job's default TMPDIR is its own directory, and not /tmp
-	ForwardInterrupt *bool `json:"forward_interrupt,omitempty"` // srun passes a first SIGINT on; unset: unless Strict
-	KillAfterTerm    *bool `json:"kill_after_term,omitempty"`   // srun's SIGTERM is followed by SIGKILL; unset: true
-	CoreForEachCPU   *bool `json:"core_for_each_cpu,omitempty"` // --ntasks-per-core=1 gives each CPU of a task a core
+	PrivateTmpDir    *bool `json:"private_tmpdir,omitempty" hcl:"-"`    // retired
+	ForwardInterrupt *bool `json:"forward_interrupt,omitempty" hcl:"-"` // retired
+	KillAfterTerm    *bool `json:"kill_after_term,omitempty" hcl:"-"`   // retired
+	CoreForEachCPU   *bool `json:"core_for_each_cpu,omitempty" hcl:"-"` // retired
 
 	// RootTokensActForOthers lets a new token of root or of the controller's user act for other users without asking for that.
 	RootTokensActForOthers *bool `json:"root_tokens_act_for_others,omitempty"`
@@ -38,21 +34,6 @@ type SlurmSettings struct {
 	OptionalAssociations bool `json:"optional_associations,omitempty"`
 
 	DefaultOptions DefaultOptions `json:"default_options,omitzero"`
-}
-
-// PreserveDefaultsOf sets the unset keys whose defaults have changed with feature level 8 to their values at an earlier
-// level. Level 0 stands for a cluster that was founded later, and changes nothing.
-func (s *SlurmSettings) PreserveDefaultsOf(level uint32) {
-	if level == 0 || level >= feature.UpgradedFrom {
-		return
-	}
-	s.PrivateTmpDir = cmp.Or(s.PrivateTmpDir, new(true))
-	s.ForwardInterrupt = cmp.Or(s.ForwardInterrupt, new(true))
-	s.KillAfterTerm = cmp.Or(s.KillAfterTerm, new(false))
-	s.CoreForEachCPU = cmp.Or(s.CoreForEachCPU, new(true))
-	if level == feature.Impersonation {
-		s.RootTokensActForOthers = cmp.Or(s.RootTokensActForOthers, new(true))
-	}
 }
 
 // ImpliesActsFor returns RootTokensActForOthers, which is false if it is unset.

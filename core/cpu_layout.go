@@ -28,7 +28,7 @@ type CPULayout struct {
 
 	IdleThreadMemory bool `json:"idle_thread_memory,omitempty"` // with whole cores, memory per CPU also counts for idle threads; feature level 7
 
-	// In a request this replaces a ThreadsPerCore of 1, unless the cluster has SlurmSettings.CoreForEachCPU.
+	// In a request this replaces a ThreadsPerCore of 1.
 	SiblingThreads bool `json:"sibling_threads,omitempty"` // whole cores, of which the tasks use all threads; feature level 8
 }
 

@@ -21,12 +21,15 @@ const (
 // OmittedReservation marks a running job that a magnetic reservation has taken. It is set from feature level 6.
 const OmittedReservation Omitted = 1 << 16
 
-// OmittedWallLimits marks a job whose time limit an operator has set in strict mode, so that no maximum of wall time
+// OmittedWallLimits marks a job whose time limit an operator has set, so that no maximum of wall time
 // applies to it. It is set from feature level 6.
 const OmittedWallLimits Omitted = 1 << 17
 
 // OmittedReservationAccess marks a job of root's, which may use any reservation that it names. Feature level 7.
 const OmittedReservationAccess Omitted = 1 << 18
+
+// OmittedMemoryLimit marks a job that was queued while --mem=0 reserved no memory. It keeps that meaning. Feature level 10.
+const OmittedMemoryLimit Omitted = 1 << 19
 
 // Unscaled holds the amounts that a job had before a maximum of memory per CPU gave it more CPUs.
 type Unscaled struct {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 func TestRefusalKeepsItsCodeInAnyContext(t *testing.T) {

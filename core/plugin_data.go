@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
 )
 
 // The limits of data feeds and plugin state. Package sdk/abi repeats those that plugins see.

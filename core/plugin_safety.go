@@ -2,7 +2,6 @@ package core
 
 import (
 	"strings"
-
 )
 
 // What follows a failed call of a policy.

@@ -181,4 +181,3 @@ func (r *Registry) Close(ctx context.Context) {
 	r.mu.Unlock()
 	closeAll(ctx, idle)
 }
-

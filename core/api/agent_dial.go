@@ -11,6 +11,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/api/internal/agentconn"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/wire"
@@ -19,7 +20,7 @@ import (
 
 // AgentDialer returns a dialer of agent streams. Each stream has its own connection, which ends with the dialer's
 // context. An invalid address is the dialer's error; the stream's Receive returns all others.
-func AgentDialer(options ...Option) agent.Dialer {
+func AgentDialer(options ...apiclient.Option) agent.Dialer {
 	var o rpc.Options
 	for _, option := range options {
 		option(&o)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core/agent"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/api/internal/agentconn"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/internal/chans"
@@ -25,11 +26,11 @@ const redialSpread = 250 * time.Millisecond
 // StandbyDialer is AgentDialer for a single agent. Until ctx is done, it also keeps a standby connection to each follower
 // that the leader names. After a failover the lost stream's error names the new leader, and the stream to that one needs
 // no TLS handshake.
-func StandbyDialer(ctx context.Context, options ...Option) agent.Dialer {
+func StandbyDialer(ctx context.Context, options ...apiclient.Option) agent.Dialer {
 	return newStandbyDialer(ctx, options...).open
 }
 
-func newStandbyDialer(ctx context.Context, options ...Option) *standbyDialer {
+func newStandbyDialer(ctx context.Context, options ...apiclient.Option) *standbyDialer {
 	s := &standbyDialer{
 		dial:        AgentDialer(options...),
 		invitations: make(chan invitation),

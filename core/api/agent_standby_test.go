@@ -14,9 +14,9 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/api/internal/agentconn"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/dispatch"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/wire"
 )

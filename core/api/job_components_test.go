@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/internal/admit"
 	"github.com/rowelhq/rowel/core/wire"
 )

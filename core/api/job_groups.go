@@ -271,9 +271,9 @@ func (s *Server) updateGroups(ctx context.Context, view *state.View) error {
 }
 
 // keptOut returns an error if none of an updated job's partitions would accept it now. Slurm reports that although it has
-// applied the update; see core.JobRules.ReportLostAccess.
+// applied the update.
 func (s *Server) keptOut(view *state.View, preview *state.UpdatePreview) error {
-	if len(preview.Jobs) == 0 || preview.Jobs[0].State.Terminal() || !*view.Rules().JobRules(preview.Jobs[0].Spec.Partition).ReportLostAccess {
+	if len(preview.Jobs) == 0 || preview.Jobs[0].State.Terminal() {
 		return nil
 	}
 	job := *preview.Jobs[0].Spec

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"testing"
 
-	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/state"
 )

@@ -1,8 +1,8 @@
 package api
 
 import (
-	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/internal/admit"
 	"github.com/rowelhq/rowel/core/wire"

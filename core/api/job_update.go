@@ -44,7 +44,7 @@ func (s *Server) update(ctx context.Context, id identity, asked core.UpdateJobs)
 		return nil, errAdminComment
 	}
 	resolveNames(view.Rules(), &asked.Changes)
-	admit.RoundTimes(view.Rules(), "", asked.Changes.TimeLimit)
+	admit.RoundTime(asked.Changes.TimeLimit)
 	asked.Running = asked.Changes.TimeLimit != nil
 	previews, err := view.PreviewUpdate(asked)
 	if err != nil {

@@ -18,8 +18,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"

@@ -62,7 +62,7 @@ func (s jobService) priorities(ctx context.Context, q *wire.PrioritiesRequest) (
 	jobs = withPriorities(order, jobs)
 	slices.SortStableFunc(jobs, queueOrder)
 	answer := &wire.PrioritiesResponse{Weights: fromFactors(order.Weights()), Reordered: order.HasSite(), UnknownOrder: unknown}
-	answer.AsInSlurm = view.Rules().SlurmSprio()
+	answer.AsInSlurm = true // for the commands of 0.7.0
 	for i, job := range jobs {
 		stored := *job
 		stored.Priority = view.Job(job.ID).Priority

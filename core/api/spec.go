@@ -19,7 +19,7 @@ func (s specService) get(ctx context.Context, q *wire.GetSpecRequest) (*wire.Get
 	view := s.server.config.View()
 	spec, index := view.Spec()
 	answer := &wire.GetSpecResponse{
-		Index: index, ChangedAtLevel: view.SpecLevel(), Preserves: view.Preserves(), UpgradedFrom: view.UpgradedFrom(),
+		Index:     index,
 		AppliedAt: view.SpecAppliedAt(),
 		UserNames: s.server.resolveUsers(ctx, q.GetResolveUsers()),
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -56,7 +55,7 @@ func (s specEditService) edit(ctx context.Context, id identity, q *wire.EditSpec
 	if ignored := sent.Blocks.EditTo(&after).Keys; len(ignored) > 0 {
 		return nil, core.Refuse(core.Invalid, "edit_order_invalid", ignored[0])
 	}
-	if after, err = wire.SpecFromClient(after, before, cmp.Or(q.GetFeatureLevel(), feature.SpecEdits)); err != nil {
+	if after, err = wire.SpecFromClient(after, before, q.GetFeatureLevel()); err != nil {
 		return nil, err
 	}
 	if err := s.server.resolveEditedUsers(ctx, view, &before, &after); err != nil {

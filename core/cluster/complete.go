@@ -46,8 +46,10 @@ func (c *Class) complete(job *core.JobSpec) {
 	}
 }
 
-// FollowsSlurm reports whether Slurm's rules for time limits apply; see core.JobRules.SlurmTimeLimits.
-func (c *Class) FollowsSlurm() bool { return c.Partition != nil && *c.Partition.jobs.SlurmTimeLimits }
+// FollowsSlurm reports whether Slurm's rules for time limits apply, as in every partition except under NewLegacy.
+func (c *Class) FollowsSlurm() bool {
+	return c.Partition != nil && !isRetiredOff(c.Partition.jobs.SlurmTimeLimits)
+}
 
 // DerivesTime reports whether the default time limit of a pending job follows later changes of its limits.
 func (c *Class) DerivesTime() bool { return c.FollowsSlurm() && c.Partition.TimeLimit == 0 }

@@ -52,7 +52,7 @@ func (p *Partition) complete(job *core.JobSpec) {
 		job.Requeue, job.NoRequeue = requeue != nil && *requeue, requeue != nil && !*requeue
 	}
 	zero, standard, most := job.On().AllMemory, p.jobs.DefaultMemory, p.jobs.MaxMemory
-	counted, zeroIsAll := p.jobs.CountsMemory(), *p.jobs.ZeroMeansAllMemory
+	counted, zeroIsAll := p.jobs.CountsMemory(), !isRetiredOff(p.jobs.ZeroMeansAllMemory) && !job.Omits(core.OmittedMemoryLimit)
 	if !zero {
 		giveMemory(job, standard)
 	} else if zeroIsAll && counted && most.PerCPU > 0 && !job.RequestsMemory() {

@@ -82,10 +82,10 @@ func TestWhatTheSpecificationSaysOfNodes(t *testing.T) {
 }
 
 func TestDefaultsThatAnUpgradeKeeps(t *testing.T) {
-	for _, c := range []struct{ strict, kept, denies, sprio bool }{{true, true, true, false}, {true, false, false, true}, {false, true, false, false}} {
+	for _, c := range []struct{ strict, kept, denies bool }{{true, true, true}, {true, false, false}, {false, true, false}} {
 		spec := ruled(t, fmt.Sprintf(`"slurm":{"strict":%t}`, c.strict)).Spec()
-		rules := NewDenying(spec, c.kept)
-		expect(t, fmt.Sprintf("%+v", c), [2]bool{rules.Denies(), rules.SlurmSprio()}, [2]bool{c.denies, c.sprio})
+		rules := NewLegacy(spec, c.kept)
+		expect(t, fmt.Sprintf("%+v", c), rules.Denies(), c.denies)
 	}
 	expect(t, "ten names", list(strings.Split("abcdefghij", "")), "a, b, c, d, e, f, g, h, i, j")
 	expect(t, "more names", list(strings.Split("abcdefghijk", "")), "a, b, c, d, e, f, g, h, i, j and more")

@@ -136,7 +136,7 @@ func (r *Rules) beside(g Ground, part reservedPart, node *core.Node, held []Hold
 			continue
 		}
 		used := r.usedOf(other, held)
-		if node.Name == licenseNode && *r.jobs.RecountLicenses {
+		if node.Name == licenseNode && !isRetiredOff(r.jobs.RecountLicenses) {
 			used = core.Resources{}
 		}
 		left.CPUs -= min(left.CPUs, other.CPUs-min(other.CPUs, used.CPUs))

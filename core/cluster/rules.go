@@ -24,12 +24,11 @@ type Rules struct {
 	nodes      map[string]*nodeSettings // what the specification says of nodes
 	trust      map[string]NodeTrust     // of login and admin nodes
 
-	jobs           core.JobRules // of the cluster
-	proratesShards bool
-	accrues, timed bool // some limit is on Accruing, or on the Minutes of running jobs
-	hasBudgets     bool
-	denies         bool // see Denies
-	slurmSprio     bool
+	jobs             core.JobRules // of the cluster
+	proratesShards   bool
+	accrues, timed   bool // some limit is on Accruing, or on the Minutes of running jobs
+	hasBudgets       bool
+	isLegacy, denies bool // see NewLegacy
 
 	reservations []reservation             // by name
 	parts        map[string][]reservedPart // by node
@@ -50,25 +49,19 @@ type account struct {
 
 // New returns the rules of a specification, which is normalized and valid and must not
 // change any more.
-func New(spec *core.ClusterSpec) *Rules { return NewDenying(spec, false) }
+func New(spec *core.ClusterSpec) *Rules { return newRules(spec, spec.JobRulesOf) }
 
-// NewDenying is New, except that with denies it takes the defaults of core.ClusterSpec.PreserveStrictDefaults. That is
-// so in a cluster that entered strict mode below feature level 6.
-func NewDenying(spec *core.ClusterSpec, denies bool) *Rules {
-	sets, defaults := hostSets{}, *spec
-	if denies {
-		defaults.PreserveStrictDefaults()
-	}
+func newRules(spec *core.ClusterSpec, jobRulesOf func(*core.Partition) core.JobRules) *Rules {
+	sets := hostSets{}
 	r := &Rules{
 		spec: spec, partitions: make(map[string]*Partition, len(spec.Partitions)), qos: make(map[string]*core.QOS, len(spec.QOS)),
 		accounts: make(map[string]*account, len(spec.Accounts)), groups: spec.NamedGroups(),
 		licenses: licenseLimits(spec.Licenses), nodes: standings(spec.Nodes), reservations: newReservations(spec.Reservations, sets),
-		trust: trustedNodes(&spec.Rights), jobs: defaults.JobRulesOf(&core.Partition{}), proratesShards: spec.ProratesShards(),
-		denies: denies && spec.Slurm.Strict, slurmSprio: *cmp.Or(defaults.Priority.SlurmSprio, &spec.Slurm.Strict),
+		trust: trustedNodes(&spec.Rights), jobs: jobRulesOf(&core.Partition{}), proratesShards: *cmp.Or(spec.Priority.ProrateShards, new(false)),
 	}
 	for i := range spec.Partitions {
 		p := newPartition(&spec.Partitions[i], sets)
-		p.jobs = defaults.JobRulesOf(p.Partition)
+		p.jobs = jobRulesOf(p.Partition)
 		r.partitions[p.Name] = p
 		r.highest.partition = max(r.highest.partition, p.Priority)
 		if p.Default {
@@ -113,12 +106,6 @@ func (r *Rules) JobRules(partition string) *core.JobRules {
 	}
 	return &r.jobs
 }
-
-// Denies reports whether NewDenying has changed the default of strict mode.
-func (r *Rules) Denies() bool { return r.denies }
-
-// SlurmSprio returns core.PriorityRules.SlurmSprio, with its default resolved.
-func (r *Rules) SlurmSprio() bool { return r.slurmSprio }
 
 // Default returns the partition where jobs go that name none.
 func (r *Rules) Default() *Partition { return r.byDefault }

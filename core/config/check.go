@@ -170,7 +170,6 @@ func (k *checker) raft() {
 		k.atLeast("raft.cleanup_dead_after", r.CleanupDeadAfter, minCleanup)
 	}
 	k.oneOf("raft.on_removed", r.OnRemoved, OnRemovedExit, OnRemovedWait)
-	k.oneOf("raft.log_store", r.LogStore, LogStoreBolt, LogStoreRaftWAL)
 	k.between("raft.disk_reserve", r.DiskReserve, 0, TiB)
 }
 

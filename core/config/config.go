@@ -37,7 +37,6 @@ type Config struct {
 	Mail      Mail      `hcl:"mail"`
 
 	Accounting Accounting `hcl:"accounting"`
-	Bootstrap  Bootstrap  `hcl:"bootstrap"`
 	Web        Web        `hcl:"web"`
 	Containers Containers `hcl:"containers"`
 
@@ -97,19 +96,12 @@ type Raft struct {
 	StabilizationTime time.Duration `hcl:"stabilization_time"` // before a new replica gets a vote
 	CleanupDeadAfter  time.Duration `hcl:"cleanup_dead_after"` // 0: never
 	OnRemoved         string        `hcl:"on_removed"`         // exit, wait
-	LogStore          string        `hcl:"log_store"`          // bbolt, raft-wal
 }
 
 // What a controller does once it is no longer a member.
 const (
 	OnRemovedExit = "exit"
 	OnRemovedWait = "wait"
-)
-
-// Where a controller keeps the log: see consensus.LogBolt.
-const (
-	LogStoreBolt    = "bbolt"
-	LogStoreRaftWAL = "raft-wal"
 )
 
 // Listener is a port that can be switched off: probes, metrics.
@@ -227,11 +219,6 @@ func (p Plugins) Keys() ([]minisign.PublicKey, error) {
 	return keys, nil
 }
 
-// Bootstrap holds the settings that a new cluster starts with. They have no effect on an existing one.
-type Bootstrap struct {
-	Strict bool `hcl:"strict"` // the first value of slurm.strict in the specification
-}
-
 // Reconfigure says what "scontrol reconfigure" reads besides the leader's configuration file.
 type Reconfigure struct {
 	SlurmConf string `hcl:"slurm_conf"` // an absolute path; empty: the specification follows no slurm.conf
@@ -311,7 +298,6 @@ func Default() *Config {
 			DiskReserve:       128 * MiB,
 			StabilizationTime: 10 * time.Second,
 			OnRemoved:         OnRemovedExit,
-			LogStore:          LogStoreBolt,
 		},
 		Probes:  Listener{Enabled: true, Listen: ":6823"},
 		Metrics: Listener{Enabled: true, Listen: "127.0.0.1:6822"},

@@ -34,6 +34,7 @@ func (d *decoder) block(body *hclsyntax.Body, target reflect.Value, prefix strin
 		key := prefix + name
 		index, found := fieldOf(target.Type(), name)
 		switch {
+		case !found && isRetired(key): // see RetiredKeys
 		case !found:
 			d.problems.add(attribute.NameRange, key, "unknown key: %s", suggestion(d.file, target.Type(), name))
 		case isBlock(target.Field(index).Type()):
@@ -46,6 +47,8 @@ func (d *decoder) block(body *hclsyntax.Body, target reflect.Value, prefix strin
 		key := prefix + block.Type
 		index, found := fieldOf(target.Type(), block.Type)
 		switch {
+		case key == retiredBlock && d.file == reflect.TypeFor[Config]():
+			d.block(block.Body, reflect.ValueOf(struct{}{}), key+".")
 		case !found:
 			d.problems.add(block.TypeRange, key, "unknown block: %s", suggestion(d.file, target.Type(), block.Type))
 		case !isBlock(target.Field(index).Type()):

@@ -50,5 +50,6 @@ func Parse(filename string, src []byte) (*Config, error) {
 	if err := c.check(problems).err(); err != nil {
 		return nil, err
 	}
+	c.source.retired = RetiredKeys(filename, src)
 	return c, nil
 }

@@ -88,8 +88,9 @@ func (ps *Problems) addDiagnostics(file, key string, diagnostics hcl.Diagnostics
 // source remembers where a file sets each key, so that what is found wrong after
 // decoding can still be pointed at.
 type source struct {
-	file string
-	keys map[string]hcl.Range
+	file    string
+	keys    map[string]hcl.Range
+	retired []string // see RetiredKeys
 }
 
 // at returns where the key is set, else where its block is, else the file.

@@ -21,15 +21,8 @@ func (c *Config) CheckController() error {
 	return k.problems.err()
 }
 
-// ControllerWarnings returns a sentence for each setting that a controller accepts although it puts data at risk.
-func (c *Config) ControllerWarnings() []string {
-	if c.Raft.LogStore != LogStoreRaftWAL {
-		return nil
-	}
-	return []string{`raft.log_store = "raft-wal" can silently lose up to 1,024 acknowledged log entries if its newest ` +
-		`segment is missing or corrupt after a crash: use "bbolt" for a new data_dir; ` +
-		`to convert an existing one, see docs/configuration.md`}
-}
+// ControllerWarnings returns the RetiredKeys of the file. All of them are a controller's.
+func (c *Config) ControllerWarnings() []string { return c.source.retired }
 
 // CheckAgent reports what is wrong for a process that runs an agent apart from its
 // controllers, beyond what Parse has checked. The error is Problems.

@@ -13,14 +13,14 @@ import (
 // any other tagged field a key. Core's values have json tags, and hcl tags where a file
 // says it otherwise.
 
-// nameOf returns what a file calls a field, or nothing. The label of a block has none.
+// nameOf returns what a file calls a field, or nothing. The label of a block has none, nor has a retired key.
 func nameOf(field reflect.StructField) string {
 	tag, tagged := field.Tag.Lookup("hcl")
 	if !tagged {
 		tag = field.Tag.Get("json")
 	}
 	name, option, _ := strings.Cut(tag, ",")
-	if tagged && option == "label" {
+	if tag == "-" || (tagged && option == "label") {
 		return ""
 	}
 	return name

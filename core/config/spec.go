@@ -40,6 +40,7 @@ func ParseSections(filename string, src []byte, sections []string, current *core
 			problems.add(jsonRange(filename, src, err), "", "%v", err)
 			return nil, problems.err()
 		}
+		*spec = spec.WithoutRetiredKeys()
 	} else {
 		body, err := parseHCL(filename, src)
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"strings"
 
 	"github.com/hashicorp/hcl/v2/hclwrite"
 	"github.com/zclconf/go-cty/cty"
@@ -53,7 +54,7 @@ func writeField(to *hclwrite.Body, name string, value reflect.Value) string {
 	var labels []string
 	key := name
 	for i := range value.NumField() {
-		if field := value.Type().Field(i); nameOf(field) == "" && field.Tag.Get("hcl") != "" {
+		if strings.HasSuffix(value.Type().Field(i).Tag.Get("hcl"), ",label") {
 			labels = []string{value.Field(i).String()}
 			key += "." + labels[0]
 		}

@@ -27,8 +27,6 @@ type Config struct {
 	Cluster string // the cluster's name; servers that form a cluster must agree on it
 	DataDir string // created if missing; one process at a time
 
-	LogStore string // how a new DataDir keeps the log: LogBolt, the default, or LogRaftWAL
-
 	// Listener accepts Raft connections. The caller adds mutual TLS, and the member closes it.
 	Listener net.Listener
 	// Dial connects to another member. The default is plain TCP.
@@ -62,6 +60,10 @@ type Config struct {
 	Log    Compaction
 
 	Level uint32 // the highest feature level that this version supports; default 1
+
+	// ServedLevel is the lowest level of its cluster at which the member proposes commands, leads and is ready. Below it
+	// the member only replicates, and a leader raises the level to this one once a quorum supports that.
+	ServedLevel uint32
 
 	// Short reports whether this server is low on disk space. Such a leader hands over to a voter that is not; see
 	// MakeRoom. It may be nil.
@@ -174,7 +176,6 @@ func setOptionalDefaults(c *Config) {
 		c.PeerName = func(net.Conn) string { return "" }
 	}
 	setDefault(&c.Level, 1)
-	setDefault(&c.LogStore, LogBolt)
 	if c.Weight == nil {
 		c.Weight = func(core.Command) int { return 1 }
 	}

@@ -38,6 +38,39 @@ func TestNewCommandsWaitUntilEveryMemberKnowsThem(t *testing.T) {
 	})
 }
 
+func TestLowLevelIsNotServedUntilAQuorumIsUpgraded(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		nodes := trioOf(t, func(c *Config) { c.Level = 1 })
+		for _, n := range nodes {
+			n.awaitReady(ReadyOK)
+		}
+		leaderOf(t, nodes).propose("old command")
+		upgrade := func(n *node) {
+			n.cfg.Level, n.cfg.ServedLevel = 3, 2
+			n.restart()
+		}
+		upgrade(nodes[0])
+		nodes[0].awaitReady(ReadyUpgrading)
+		if err := nodes[0].CheckLevel(); core.KindOf(err) != core.Unavailable {
+			t.Errorf("it serves at level 1: %v", err)
+		}
+		eventually(t, "it to replicate", func() bool { return len(nodes[0].journal.commands()) == 1 })
+
+		nodes[2].close() // for good
+		upgrade(nodes[1])
+		for _, n := range nodes[:2] {
+			n.awaitReady(ReadyOK)
+			if level := n.level.Cluster(); level != 2 {
+				t.Errorf("%s is at level %d", n.cfg.Name, level)
+			}
+		}
+		if err := leaderOf(t, nodes[:2]).proposeNew(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestNewClusterBeginsWithWhatAllItsFoundersKnow(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -31,7 +31,7 @@ func openParts(cfg Config) (*parts, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := logstore.Open(cfg.DataDir, cfg.Name, cfg.LogStore, failstop.RaftLogger{Logger: cfg.Logger.Named("log")})
+	s, err := logstore.Open(cfg.DataDir, cfg.Name)
 	if err != nil {
 		release()
 		return nil, err

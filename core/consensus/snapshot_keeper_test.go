@@ -90,7 +90,7 @@ func TestTruncatedSnapshotIsReplaced(t *testing.T) {
 // editLog changes the log of a closed node.
 func (n *node) editLog(edit func(log logstore.Store, first, last uint64) error) {
 	n.t.Helper()
-	log := openLog(n.t, n.cfg.DataDir, n.cfg.Name, LogBolt)
+	log := openLog(n.t, n.cfg.DataDir, n.cfg.Name)
 	first, _ := log.FirstIndex()
 	last, _ := log.LastIndex()
 	if err := errors.Join(edit(log, first, last), log.Close()); err != nil {

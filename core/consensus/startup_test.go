@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/hashicorp/go-hclog"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
@@ -20,9 +19,9 @@ import (
 )
 
 // openLog opens the log store of a server that is not running.
-func openLog(t testing.TB, dir, name, backend string) logstore.Store {
+func openLog(t testing.TB, dir, name string) logstore.Store {
 	t.Helper()
-	s, err := logstore.Open(dir, name, backend, hclog.NewNullLogger())
+	s, err := logstore.Open(dir, name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +32,7 @@ func openLog(t testing.TB, dir, name, backend string) logstore.Store {
 func damaged(t *testing.T, damage func(b []byte) []byte) (dir string, broken []byte) {
 	t.Helper()
 	dir = t.TempDir()
-	s := openLog(t, dir, "a", LogBolt)
+	s := openLog(t, dir, "a")
 	id, _ := s.Identity()
 	id.Cluster = "c"
 	if err := s.Bootstrap(id, storetest.FirstEntry()); err != nil {
@@ -172,7 +171,7 @@ func TestDamagedOldSnapshotIsToldAndNotInTheWay(t *testing.T) {
 func TestLogWithoutAClusterIDIsRefused(t *testing.T) {
 	t.Parallel()
 	n := &node{t: t, cfg: config(t, "solo")}
-	log := openLog(t, n.cfg.DataDir, "solo", LogBolt)
+	log := openLog(t, n.cfg.DataDir, "solo")
 	storetest.Must(t, log.StoreLogs(storetest.FirstEntry()), log.Close())
 	if err := n.reopen(); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "belongs to no cluster") {
 		t.Errorf("open: %v, want ErrCorrupt for the missing cluster ID", err)

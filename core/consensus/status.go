@@ -200,6 +200,7 @@ const (
 	ReadyNoLeader   = local.ReadyNoLeader   // no leader is known, or a quorum has not confirmed this one
 	ReadyCatchingUp = local.ReadyCatchingUp // entries committed before the start are not applied yet
 	ReadySplitBrain = local.ReadySplitBrain // see Fenced
+	ReadyUpgrading  = local.ReadyUpgrading  // the cluster is below Config.ServedLevel
 )
 
 // Ready returns the readiness state, and whether this member can serve requests. It never blocks.
@@ -211,6 +212,14 @@ func (m *Member) ReadyChanged() <-chan struct{} { return m.monitor.ReadyChanged 
 // Fenced returns why this member has left service as the founder of an accidental second cluster, or nil. A fenced
 // member stays live and keeps its store, but leads, commits and replicates nothing. The error's kind is Unavailable.
 func (m *Member) Fenced() error { return m.server.Fenced() }
+
+// CheckLevel returns an Unavailable error while the member's cluster is below Config.ServedLevel.
+func (m *Member) CheckLevel() error {
+	if state, _ := m.Ready(); state == ReadyJoining { // it has no cluster yet
+		return nil
+	}
+	return m.level.CheckServed()
+}
 
 // faults returns the conditions that make this member a worse leader.
 func (m *Member) faults() reach.Report {

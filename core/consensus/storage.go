@@ -13,17 +13,10 @@ import (
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/divergence"
 	"github.com/rowelhq/rowel/core/consensus/internal/fsm"
-	"github.com/rowelhq/rowel/core/consensus/internal/logstore"
 	"github.com/rowelhq/rowel/core/consensus/internal/offline"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapfile"
 	"github.com/rowelhq/rowel/core/consensus/internal/snapshot"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
-)
-
-// The values of Config.LogStore.
-const (
-	LogBolt    = logstore.Bolt    // a bbolt file behind a write-ahead log
-	LogRaftWAL = logstore.RaftWAL // the segment files of hashicorp/raft-wal
 )
 
 // ErrCorrupt is wrapped by every error that reports corrupt stored data. Such data is never repaired or

@@ -19,12 +19,14 @@ import (
 // newMember creates the shared state and the components, and starts nothing.
 func newMember(cfg Config, parts *parts, machine Machine) *Member {
 	ctx, cancel := context.WithCancel(context.Background())
+	level := fsm.NewLevel(cfg.Level)
+	level.Served = cfg.ServedLevel
 	m := &Member{
 		cfg:      cfg,
 		parts:    parts,
 		cancel:   cancel,
 		progress: raftstate.NewProgress(),
-		level:    fsm.NewLevel(cfg.Level),
+		level:    level,
 	}
 	m.contacts = raftstate.NewContacts(2*cfg.Timing.Election, cfg.Timing.commitTimeout(), cfg.StabilizationTime)
 	m.contacts.Heartbeats.Silence = cfg.Timing.Heartbeat / 5 // Raft's longest pause between heartbeats
@@ -178,6 +180,7 @@ func (m *Member) wireReadiness(cfg Config) {
 		Lease:            cfg.Timing.lease(),
 		CheckRemoval:     m.removal.Check,
 		IsRemoved:        m.removal.IsRemoved,
+		IsServed:         m.level.IsServed,
 		SyncedAt:         m.reader.SyncedAt,
 		Transfer:         m.elections.Transfer,
 	})

@@ -1,13 +1,13 @@
 package controller
 
 import (
-	"slices"
 	"context"
+	"slices"
 	"time"
 
-	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/history"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )

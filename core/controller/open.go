@@ -20,6 +20,7 @@ import (
 	"github.com/rowelhq/rowel/core/internal/bounded"
 	"github.com/rowelhq/rowel/core/internal/diagnose"
 	"github.com/rowelhq/rowel/core/internal/fdlimit"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/mail"
 	"github.com/rowelhq/rowel/core/probe"
 	"github.com/rowelhq/rowel/core/scheduler"
@@ -89,7 +90,6 @@ func (c *Controller) openMember(context.Context) (err error) {
 		Name:            c.config.Name,
 		Cluster:         c.config.Cluster,
 		DataDir:         filepath.Join(c.config.DataDir, "raft"),
-		LogStore:        raft.LogStore,
 		Listener:        c.listeners.Raft,
 		Advertise:       advertised(c.config.AdvertiseRaft(), c.listeners.Raft),
 		Peers:           raft.Peers,
@@ -120,6 +120,7 @@ func (c *Controller) openMember(context.Context) (err error) {
 		Condition:    c.condition,
 		Loops:        c.loops,
 		Level:        wire.FeatureLevel,
+		ServedLevel:  feature.Served,
 		Encode:       machine{c.store}.encode,
 		Timed:        c.timings.operation,
 		Restores:     restores,
@@ -260,7 +261,7 @@ func (c *Controller) openComponents(context.Context) error {
 	}
 	c.openAutomations()
 	c.seeder = &seeder{
-		name: c.config.Name, seeds: c.config.Seeds, strict: c.config.Bootstrap.Strict, shipped: c.shipped(),
+		name: c.config.Name, seeds: c.config.Seeds, shipped: c.shipped(),
 		view: view, api: c.api, proposer: c.proposer(), log: c.log.Named("seeds"), release: func() {},
 		files: bounded.Gate{Resource: "its file", Limit: 10 * time.Second},
 	}

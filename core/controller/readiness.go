@@ -121,5 +121,5 @@ func (c *Controller) refuse(call string) error {
 	if c.isRemoved() {
 		return core.Errorf(core.Unavailable, "controller %s was removed from the cluster: use another controller", c.config.Name)
 	}
-	return cmp.Or(c.member.Fenced(), c.refuseBeforeMode(call))
+	return cmp.Or(c.member.Fenced(), c.member.CheckLevel())
 }

@@ -30,7 +30,6 @@ const seedRetry = 5 * time.Second
 type seeder struct {
 	name     string // of this controller
 	seeds    []config.Seed
-	strict   bool
 	shipped  plugin.Shipped
 	view     func() *state.View
 	api      *api.Server
@@ -84,9 +83,6 @@ func (s *seeder) warning() string {
 
 func (s *seeder) sow(ctx context.Context) error {
 	by := "configuration of " + s.name
-	if err := s.selectMode(ctx, by); err != nil {
-		return err
-	}
 	for _, seed := range s.seeds {
 		if err := s.plant(ctx, seed, by); err != nil {
 			return core.Errorf(core.KindOf(err), "plugin %s: %w", seed.Name, err)

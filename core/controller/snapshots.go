@@ -65,9 +65,7 @@ func SnapshotSpec(r io.Reader) (*core.ClusterSpec, error) {
 	if err != nil {
 		return nil, badSnapshot(err)
 	}
-	spec, _ := view.Spec()
-	spec.PreserveDefaultsOf(max(snapshot.Header.Level, 1))
-	return &spec, nil
+	return new(view.UpgradedSpec(max(snapshot.Header.Level, 1))), nil
 }
 
 func badSnapshot(err error) error { return core.Errorf(core.Invalid, "%w", err) }

@@ -24,6 +24,7 @@ const (
 	Stalled    Word = "stalled"     // a disk or a loop hangs, or no entry commits
 	Removed    Word = "removed"     // no longer a member of the cluster
 	Stopping   Word = "stopping"    // shutting down
+	Upgrading  Word = "upgrading"   // its cluster is at a feature level that it does not serve
 	SplitBrain Word = "split-brain" // out of service: it formed a second cluster by accident
 
 	Unreachable        Word = "unreachable"         // cannot forward requests, or its own API is unreachable
@@ -33,7 +34,7 @@ const (
 // Words returns every word, OK first.
 func Words() []Word {
 	return []Word{
-		OK, Dead, NoLeader, Joining, CatchingUp, Restoring, Stalled, Removed, Stopping, SplitBrain, Unreachable,
+		OK, Dead, NoLeader, Joining, CatchingUp, Restoring, Stalled, Removed, Stopping, SplitBrain, Unreachable, Upgrading,
 		InvalidCertificate,
 	}
 }

@@ -97,9 +97,6 @@ func TestMalformedHeterogeneousJobsAreRefused(t *testing.T) {
 	} {
 		wantCode(t, r.refused(core.Invalid, c.command), c.code)
 	}
-	if _, err := wire.EncodeCommandFor(hetSubmission("k", job(), job()), 5); core.KindOf(err) != core.Conflict {
-		t.Errorf("at feature level 5: %v", err)
-	}
 }
 
 func TestPlanStartsAllComponentsOrNone(t *testing.T) {

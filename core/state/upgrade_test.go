@@ -1,8 +1,6 @@
 package state
 
 import (
-	"bytes"
-	"fmt"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
@@ -17,68 +15,6 @@ func TestUpgradeGivesNoTokenARightThatItLacked(t *testing.T) {
 		r.apply()
 		r.apply()
 		want(t, "right", r.View().Token("a").ActsFor, actsFor)
-	}
-}
-
-func TestEqualExportsBehaveEqually(t *testing.T) {
-	strict := func(s *core.ClusterSpec) { s.Slurm.Strict = true }
-	upgraded := atLevel(5, newReplica(t))
-	upgraded.specify(strict)
-	oldFile, _ := upgraded.View().Spec()
-	upgraded.Reach(wire.FeatureLevel)
-	upgraded.apply()
-	export, index := upgraded.View().Spec()
-	fresh := newReplica(t)
-	fresh.specify(func(s *core.ClusterSpec) { *s = export })
-	want(t, "rules", fresh.View().Rules().JobRules("main"), upgraded.View().Rules().JobRules("main"))
-	want(t, "sprio", fresh.View().Rules().SlurmSprio(), upgraded.View().Rules().SlurmSprio())
-	want(t, "deny_on_limit", export.Jobs.DenyOnLimit, new(true))
-	want(t, "the old file", one[core.SpecReplaced](upgraded, core.ReplaceSpec{Spec: oldFile, Seen: index}).Unchanged, true)
-
-	stores := func(s *core.ClusterSpec) { s.Jobs.StoreFailedEnvironments = new(true) }
-	upgraded.specify(func(s *core.ClusterSpec) { s.Jobs.DenyOnLimit, s.Priority.SlurmSprio = new(false), new(true) })
-	upgraded.specify(stores)
-	fresh = newReplica(t)
-	fresh.specify(strict)
-	fresh.specify(stores)
-	want(t, "rules with the keys set", fresh.View().Rules().JobRules("main"), upgraded.View().Rules().JobRules("main"))
-	want(t, "sprio with the key set", []bool{fresh.View().Rules().SlurmSprio(), upgraded.View().Rules().SlurmSprio()}, []bool{true, true})
-}
-
-func TestUpgradeKeepsTheDefaultsOfItsRelease(t *testing.T) {
-	kept := core.SlurmSettings{PrivateTmpDir: new(true), ForwardInterrupt: new(true), KillAfterTerm: new(false), CoreForEachCPU: new(true)}
-	withRootsTokens := kept
-	withRootsTokens.RootTokensActForOthers = new(true)
-	for level, keys := range map[uint32]core.SlurmSettings{5: kept, 6: withRootsTokens, 7: kept, wire.FeatureLevel: {}} {
-		has := func(what string, r *replica, keys core.SlurmSettings) {
-			t.Helper()
-			export, _ := r.View().Spec()
-			want(t, fmt.Sprint("from level ", level, ", ", what), []core.SlurmSettings{export.Slurm, r.View().SlurmSettings()},
-				[]core.SlurmSettings{keys, keys})
-		}
-		r := atLevel(level, newReplica(t))
-		r.addNode("n1", 1, 0)
-		want(t, "settings before the upgrade", r.View().SlurmSettings(), keys)
-		oldFile, _ := r.View().Spec()
-		backup := snapshot(t, r.Store)
-		atLevel(wire.FeatureLevel, r).apply()
-		has("after the upgrade", r, keys)
-
-		restarted, rebuilt := newReplica(t), newReplica(t)
-		must(restarted.Restore(bytes.NewReader(snapshot(t, r.Store))))
-		has("after a restart", restarted, keys)
-		want(t, "digest", restarted.View().Digest(), r.View().Digest())
-		rebuilt.restoreState(backup, true)
-		has("after a restore", rebuilt, keys)
-
-		r.specify(func(s *core.ClusterSpec) { *s, s.FirstJobID = oldFile, 10 })
-		has("after the old file", r, keys)
-		opposite := core.SlurmSettings{
-			PrivateTmpDir: new(false), ForwardInterrupt: new(false), KillAfterTerm: new(true), RootTokensActForOthers: new(false),
-			CoreForEachCPU: new(false),
-		}
-		r.specify(func(s *core.ClusterSpec) { s.Slurm = opposite })
-		has("with other values", r, opposite)
 	}
 }
 

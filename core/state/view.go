@@ -93,33 +93,21 @@ func (v *View) Rules() *cluster.Rules { return v.state.Rules }
 // to plan a change on: that of the last change to either.
 func (v *View) Spec() (spec core.ClusterSpec, index uint64) {
 	spec, index = specs.Current(v.state.Read(), v.state.Rules)
-	if v.Preserves() {
-		spec.PreserveStrictDefaults()
+	if v.Has(feature.PreservedKeys) && v.state.Rules.Denies() {
+		cluster.PreserveStrictDefaults(&spec)
 	}
 	return spec, index
 }
 
-// Preserves reports whether every specification of the cluster gets core.ClusterSpec.PreserveStrictDefaults.
-func (v *View) Preserves() bool { return v.Has(feature.PreservedKeys) && v.state.Rules.Denies() }
-
-// UpgradedFrom returns the level for core.ClusterSpec.PreserveDefaultsOf, which every specification of the cluster gets.
-func (v *View) UpgradedFrom() uint32 { return v.state.UpgradedFrom }
-
-// SlurmSettings returns the slurm block as it is in effect. Until an upgrade is complete, it has the older defaults.
-func (v *View) SlurmSettings() core.SlurmSettings {
-	settings := v.state.Rules.Spec().Slurm
-	settings.PreserveDefaultsOf(v.Level())
-	return settings
+// UpgradedSpec is Spec as it will be at the newest feature level, for a state that was saved at any.
+func (v *View) UpgradedSpec(savedLevel uint32) core.ClusterSpec {
+	spec, _ := v.Spec()
+	cluster.PreserveDefaultsOf(&spec, savedLevel)
+	return v.state.Rules.Upgrade(&spec)
 }
 
-// SpecLevel returns the cluster's feature level at the last replacement or edit of its specification. It is 0 if that was
-// below level 6, or if there was none.
-func (v *View) SpecLevel() uint32 {
-	if stored := db.Specs.Get(v.state.Read(), []byte(db.SpecKey)); stored != nil {
-		return stored.Level
-	}
-	return 0
-}
+// SlurmSettings returns the specification's slurm block.
+func (v *View) SlurmSettings() core.SlurmSettings { return v.state.Rules.Spec().Slurm }
 
 // SpecAppliedAt returns the index of the last replacement of the specification, or 0.
 func (v *View) SpecAppliedAt() uint64 {

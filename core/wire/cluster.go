@@ -2,7 +2,6 @@ package wire
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"time"
 
@@ -11,9 +10,6 @@ import (
 
 // MaxSpecBytes bounds a specification, which must fit in one message and one log entry.
 const MaxSpecBytes = 15 << 20
-
-// maxSpecBytesBefore5 is the bound below feature level 5.
-const maxSpecBytesBefore5 = 4 << 20
 
 // FromClusterSpec returns the one JSON text that equal specifications have, or an Invalid
 // error if it is too long. It has the form of `rowel export --json`.
@@ -31,12 +27,10 @@ func FromClusterSpec(s *core.ClusterSpec) ([]byte, error) {
 // FromSlurmSettings returns the message for agents, with the cluster's name filled in.
 func FromSlurmSettings(s core.SlurmSettings) *SlurmSettings {
 	return &SlurmSettings{
-		Strict: s.Strict, MpiDefault: s.MPIDefault, ClusterName: s.Name(), PropagateLimits: s.PropagateLimits,
-		SharedTmpdir:    !*cmp.Or(s.PrivateTmpDir, new(false)),
-		ReportInterrupt: !*cmp.Or(s.ForwardInterrupt, new(!s.Strict)),
-		KillAfterTerm:   *cmp.Or(s.KillAfterTerm, new(true)),
-		OneTaskPerCore:  s.DefaultOptions.OneTaskPerCore,
-		StepDefaults:    fromDefaultOptions(s.DefaultOptions),
+		MpiDefault: s.MPIDefault, ClusterName: s.Name(), PropagateLimits: s.PropagateLimits,
+		Strict: true, SharedTmpdir: true, ReportInterrupt: true, KillAfterTerm: true, // for the agents of 0.7.0
+		OneTaskPerCore: s.DefaultOptions.OneTaskPerCore,
+		StepDefaults:   fromDefaultOptions(s.DefaultOptions),
 	}
 }
 

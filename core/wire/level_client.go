@@ -11,36 +11,28 @@ import (
 // Clients refuse a specification with unknown keys, and replace a specification as a whole. The API therefore hides
 // newer keys from an older client, and keeps them when that client writes.
 
-// silentClientLevel is the feature level of clients that do not state theirs.
-const silentClientLevel = 3
-
-// clientSchema returns the keys that a client knows, or nil if it knows all.
-func clientSchema(level uint32) *schema {
-	if level = max(level, silentClientLevel); level >= FeatureLevel {
-		return nil
-	}
-	return released()[level-1]
-}
-
-// SpecForClient returns a specification without the keys that a client at the given feature level does not know.
+// SpecForClient returns a specification without retired keys, and without those that a client at the given feature
+// level does not know.
 func SpecForClient(spec core.ClusterSpec, level uint32) (core.ClusterSpec, error) {
-	known := clientSchema(level)
-	if known == nil {
+	spec = spec.WithoutRetiredKeys()
+	if level >= FeatureLevel {
 		return spec, nil
 	}
+	spec.Slurm.Strict = true // it selects today's behaviour in the commands of 0.7.0
 	tree, err := specTree(&spec)
 	if err != nil {
 		return spec, err
 	}
-	known.dropUnknown(specRoot, tree)
+	released().dropUnknown(specRoot, tree)
 	return treeSpec(tree)
 }
 
 // SpecFromClient completes a specification from a client at the given feature level. Keys that the client does not
 // know and did not send keep their values from current.
 func SpecFromClient(sent, current core.ClusterSpec, level uint32) (core.ClusterSpec, error) {
-	known := clientSchema(level)
-	if known == nil {
+	sent = sent.WithoutRetiredKeys()
+	sent.Slurm.Strict = current.Slurm.Strict // it selects defaults until a rolling upgrade is complete
+	if level >= FeatureLevel {
 		return sent, nil
 	}
 	to, err := specTree(&sent)
@@ -51,7 +43,7 @@ func SpecFromClient(sent, current core.ClusterSpec, level uint32) (core.ClusterS
 	if err != nil {
 		return sent, err
 	}
-	known.copyUnknown(specRoot, from, to)
+	released().copyUnknown(specRoot, from, to)
 	return treeSpec(to)
 }
 

@@ -9,42 +9,50 @@ import (
 	"github.com/rowelhq/rowel/core"
 )
 
-func specWithNewKeys() core.ClusterSpec {
-	return core.ClusterSpec{
-		Partitions: []core.Partition{{Name: "a", Default: true}, {Name: "b", PreemptPeers: true}},
-		Rights:     core.Rights{FeedWriters: []core.FeedWriter{{User: "meter"}}},
-		Plugins:    []core.PluginUse{{Name: "p", Config: json.RawMessage(`{"slurm":18446744073709551615}`)}},
-		Slurm:      core.SlurmSettings{Strict: true},
+func TestOnlyReleasedCommandsSeeTheKeyStrict(t *testing.T) {
+	stored := core.ClusterSpec{
+		Plugins: []core.PluginUse{{Name: "p", Config: json.RawMessage(`{"slurm":18446744073709551615}`)}},
+		Slurm:   core.SlurmSettings{ClusterName: "alps", KillAfterTerm: new(false)},
+	}
+	for level, strict := range map[uint32]bool{0: true, FeatureLevel - 1: true, FeatureLevel: false} {
+		want := stored
+		want.Slurm = core.SlurmSettings{ClusterName: "alps", Strict: strict}
+		got, err := SpecForClient(stored, level)
+		if diff := cmp.Diff(want, got); diff != "" || err != nil {
+			t.Errorf("level %d: %v\n%s", level, err, diff)
+		}
 	}
 }
 
-func TestOlderClientsReadAndKeepNewerKeys(t *testing.T) {
-	shown, err := SpecForClient(specWithNewKeys(), 0)
-	if err != nil {
-		t.Fatal(err)
+func TestNoClientChangesARetiredKey(t *testing.T) {
+	for _, level := range []uint32{FeatureLevel - 1, FeatureLevel} {
+		for _, strict := range []bool{false, true} {
+			current := core.ClusterSpec{Slurm: core.SlurmSettings{Strict: strict}}
+			sent := core.ClusterSpec{Slurm: core.SlurmSettings{Strict: !strict, PrivateTmpDir: new(true)}}
+			if got, err := SpecFromClient(sent, current, level); err != nil || got.Slurm != current.Slurm {
+				t.Errorf("level %d: got %+v, %v", level, got.Slurm, err)
+			}
+		}
 	}
-	if _, err := EncodeCommandFor(core.ReplaceSpec{Spec: shown}, silentClientLevel); err != nil {
-		t.Errorf("an old client cannot decode what it is shown: %v", err)
+}
+
+func TestClientKeepsTheKeysThatItDoesNotKnow(t *testing.T) {
+	known := parseSchema("spec.partitions\nspec.partitions.name\nspec.partitions.state\n")
+	tree := func(text string) (tree map[string]any) {
+		if err := json.Unmarshal([]byte(text), &tree); err != nil {
+			t.Fatal(err)
+		}
+		return tree
 	}
-	shown.Partitions = shown.Partitions[1:]
-	shown.Partitions[0].State = core.PartitionDown
-	got, err := SpecFromClient(shown, specWithNewKeys(), 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := specWithNewKeys()
-	want.Partitions = []core.Partition{{Name: "b", State: core.PartitionDown, PreemptPeers: true}}
-	if diff := cmp.Diff(want, got); diff != "" {
+	const stored = `{"partitions":[{"name":"a"},{"name":"b","new":1}],"later":{"key":true}}`
+	shown := tree(stored)
+	known.dropUnknown(specRoot, shown)
+	if diff := cmp.Diff(tree(`{"partitions":[{"name":"a"},{"name":"b"}]}`), shown); diff != "" {
 		t.Error(diff)
 	}
-}
-
-func TestNewerKeysCanBeChanged(t *testing.T) {
-	if got, err := SpecFromClient(core.ClusterSpec{}, specWithNewKeys(), FeatureLevel); err != nil || got.Slurm.Strict {
-		t.Errorf("a current client removed the block, got %+v, %v", got.Slurm, err)
-	}
-	sent := core.ClusterSpec{Slurm: core.SlurmSettings{ClusterName: "alps"}}
-	if got, err := SpecFromClient(sent, specWithNewKeys(), 0); err != nil || got.Slurm != sent.Slurm {
-		t.Errorf("a client without a level sent the block, got %+v, %v", got.Slurm, err)
+	sent := tree(`{"partitions":[{"name":"b","state":"down"}]}`)
+	known.copyUnknown(specRoot, tree(stored), sent)
+	if diff := cmp.Diff(tree(`{"partitions":[{"name":"b","state":"down","new":1}],"later":{"key":true}}`), sent); diff != "" {
+		t.Error(diff)
 	}
 }

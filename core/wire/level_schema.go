@@ -20,7 +20,6 @@ const specRoot = "spec"
 //	spec.plugins.config.*       a specification key with free-form content
 //	spec.partitions.state=down  one allowed value of a field or key
 type schema struct {
-	level  int
 	names  map[string]bool
 	values map[string][]string // by name; a name without an entry takes any value
 }
@@ -57,8 +56,7 @@ func (s *schema) checkSpec(text []byte) error {
 
 func (s *schema) checkSpecValue(path string, value any) error {
 	if s.names[path+".*"] { // a plugin's configuration
-		config, _ := json.Marshal(value) // it was just decoded
-		return s.checkConfigSize(len(config))
+		return nil
 	}
 	switch value := value.(type) {
 	case map[string]any:

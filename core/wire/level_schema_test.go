@@ -86,7 +86,7 @@ func keysAndValues() (lines []string) {
 
 // A key that is always written would block every apply in a mixed cluster, and change the state digest.
 func TestNewSpecKeysAreOmittedWhenUnset(t *testing.T) {
-	last := released()[FeatureLevel-2]
+	last := released()
 	walkSpec(specRoot, reflect.ValueOf(&core.ClusterSpec{}).Elem(), func(path, options string, v reflect.Value) {
 		parent := path[:strings.LastIndex(path, ".")]
 		omitted := options == "omitzero" || options == "omitempty" && v.Kind() != reflect.Struct
@@ -96,7 +96,7 @@ func TestNewSpecKeysAreOmittedWhenUnset(t *testing.T) {
 	})
 	var spec core.ClusterSpec
 	spec.Normalize()
-	if _, err := EncodeCommandFor(core.ReplaceSpec{Spec: spec}, 1); err != nil {
+	if _, err := EncodeCommandFor(core.ReplaceSpec{Spec: spec}, FeatureLevel-1); err != nil {
 		t.Errorf("Normalize sets a new key: %v", err)
 	}
 }
@@ -124,26 +124,12 @@ func TestEnumerationsMatchSpecValidation(t *testing.T) {
 
 func TestUnreleasedKeysAndValuesAreRefused(t *testing.T) {
 	replace := func(spec core.ClusterSpec) core.Command { return core.Audited{Command: core.ReplaceSpec{Spec: spec}} }
-	for want, c := range map[string]struct {
-		level   uint32
-		command core.Command
-	}{
-		"spec.priority.favor_small":        {1, replace(core.ClusterSpec{Priority: core.PriorityRules{FavorSmall: true}})},
-		`spec.partitions.preempt = "gang"`: {3, replace(core.ClusterSpec{Partitions: []core.Partition{{}, {Preempt: "gang"}}})},
-		"spec.partitions.preempt_peers":    {3, replace(core.ClusterSpec{Partitions: []core.Partition{{PreemptPeers: true}}})},
-		"spec.slurm":                       {3, replace(core.ClusterSpec{Slurm: core.SlurmSettings{Strict: true}})},
-		"spec.first_job_id":                {5, replace(core.ClusterSpec{FirstJobID: 100})},
-		"spec.lost_hardware":               {5, replace(core.ClusterSpec{LostHardware: core.LostHardware{Drain: new(true)}})},
-		"spec.priority.prorate_shards":     {5, replace(core.ClusterSpec{Priority: core.PriorityRules{ProrateShards: new(false)}})},
-		"spec.qos.limits.group.minutes":    {5, replace(core.ClusterSpec{QOS: []core.QOS{{Limits: core.Limits{Group: core.Bounds{Minutes: "cpu=0"}}}}})},
-		"spec.jobs.prefer_most_nodes":      {5, replace(core.ClusterSpec{Jobs: core.JobRules{PreferMostNodes: new(false)}})},
-		"spec.partitions.jobs.recovery_grace": {5, core.EditSpec{SpecEdit: core.SpecEdit{Blocks: core.ClusterSpec{
-			Partitions: []core.Partition{{Jobs: core.JobRules{RecoveryGrace: new(core.Duration(0))}}},
-		}}}},
-		`Routine.when = "boot"`: {3, core.ActivatePlugin{Routine: core.Routine{When: "boot"}}},
-		`HoldJobs.hold = "9"`:   {3, core.HoldJobs{Hold: 9}},
+	for want, command := range map[string]core.Command{
+		`spec.partitions.preempt = "gang"`: replace(core.ClusterSpec{Partitions: []core.Partition{{}, {Preempt: "gang"}}}),
+		`Routine.when = "sometimes"`:       core.ActivatePlugin{Routine: core.Routine{When: "sometimes"}},
+		`HoldJobs.hold = "9"`:              core.HoldJobs{Hold: 9},
 	} {
-		if _, err := EncodeCommandFor(c.command, c.level); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), want) {
+		if _, err := EncodeCommandFor(command, FeatureLevel-1); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want a conflict about %s", err, want)
 		}
 	}
@@ -151,14 +137,14 @@ func TestUnreleasedKeysAndValuesAreRefused(t *testing.T) {
 		"spec.future": `{"future":{"strict":true}}`,
 		"spec.users.accounts.limits.group.future": `{"users":[{"accounts":[{},{"limits":{"group":{"future":1}}}]}]}`,
 	} {
-		if err := released()[2].checkSpec([]byte(text)); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), want) {
+		if err := released().checkSpec([]byte(text)); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want a conflict about %s", err, want)
 		}
 	}
 }
 
-func TestReleasedSpecIsAcceptedAtEveryLevel(t *testing.T) {
-	for level := uint32(1); level <= FeatureLevel; level++ {
+func TestReleasedSpecIsAcceptedAtEveryServedLevel(t *testing.T) {
+	for level := uint32(FeatureLevel - 1); level <= FeatureLevel; level++ {
 		if _, err := EncodeCommandFor(examples(t)["replace_spec"], level); err != nil {
 			t.Errorf("level %d: %v", level, err)
 		}

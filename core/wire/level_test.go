@@ -3,7 +3,6 @@ package wire
 import (
 	"flag"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -59,46 +58,36 @@ func TestEveryReleasedLevelHasItsList(t *testing.T) {
 			}
 		}
 	}
-	if len(released()) != FeatureLevel-1 {
-		t.Errorf("%d lists for feature level %d", len(released()), FeatureLevel)
+	if last, _ := os.ReadFile(fmt.Sprintf("levels/%d.txt", FeatureLevel-1)); string(last) != releasedNames {
+		t.Errorf("level.go does not embed the list of level %d", FeatureLevel-1)
 	}
 }
 
-func TestReleasedLevelsCanStillBeWritten(t *testing.T) {
+func TestReleasedLevelsCanStillBeRead(t *testing.T) {
 	now := parts()
-	for i, known := range released() {
-		lines := slices.Collect(maps.Keys(known.names))
-		for name, values := range known.values {
-			for _, value := range values {
-				lines = append(lines, name+"="+value)
-			}
-		}
-		for _, name := range lines {
-			if _, found := slices.BinarySearch(now, name); !found {
-				t.Errorf("%s of level %d is gone: released logs have it", name, i+1)
-			}
+	for name := range strings.Lines(releasedNames) {
+		if _, found := slices.BinarySearch(now, strings.TrimSpace(name)); !found {
+			t.Errorf("%s is gone: released logs have it", strings.TrimSpace(name))
 		}
 	}
 }
 
-func TestCommandsForAnOlderLevelHoldNothingNew(t *testing.T) {
-	report := core.ReportJobs{Reports: []core.JobReport{{Job: 7, Attempt: 1, State: core.JobCompleted}}}
-	want, err := EncodeCommand(report)
+func TestCommandsForTheReleasedLevelHoldNothingNew(t *testing.T) {
+	cancel := core.CancelJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{{ID: 7}}}}
+	want, err := EncodeCommand(cancel)
 	if err != nil {
 		t.Fatal(err)
 	}
-	report.Reports[0].Usage = core.Usage{MaxRSS: 1 << 20}
-	got, err := EncodeCommandFor(core.Audited{Command: report, Event: core.AuditEvent{User: "ada", Call: "report"}}, 1)
+	cancel.Candidates = true
+	got, err := EncodeCommandFor(cancel, FeatureLevel-1)
 	if err != nil || string(got) != string(want) {
-		t.Errorf("%x, want %x without usage and event: %v", got, want, err)
+		t.Errorf("%x, want %x without the dispensable field: %v", got, want, err)
 	}
 	for name, command := range map[string]core.Command{
-		"Command.judge_nodes": core.JudgeNodes{Judgements: []core.Judgement{{Node: "n1", Check: "disk"}}},
-		"Terms.partitions":    core.SubmitJobs{Jobs: []core.Submission{{Spec: core.JobSpec{Terms: &core.Terms{Partitions: "a,b"}}}}},
-		"JOB_STATE_REQUEUED":  core.ReportJobs{Reports: []core.JobReport{{State: core.JobRequeued}}},
-		"Start.partition":     core.ApplyPlan{Plan: core.Plan{Starts: []core.Start{{Partition: "a"}}}},
+		"Command.continue_backlog": core.ContinueBacklog{},
+		"SubmitJobs.more":          core.SubmitJobs{More: true},
 	} {
-		if _, err := EncodeCommandFor(command, 1); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), name) {
+		if _, err := EncodeCommandFor(command, FeatureLevel-1); core.KindOf(err) != core.Conflict || !strings.Contains(err.Error(), name) {
 			t.Errorf("%T: %v, want a conflict about %s", command, err, name)
 		}
 		if _, err := EncodeCommandFor(command, FeatureLevel); err != nil {

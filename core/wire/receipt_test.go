@@ -19,9 +19,6 @@ func TestKeyedCommandKeepsItsKeyOrIsRefused(t *testing.T) {
 	if decoded, err := DecodeCommand(data); err != nil || !cmp.Equal(decoded, core.Command(keyed)) {
 		t.Errorf("decoded %+v: %v", decoded, err)
 	}
-	if _, err := EncodeCommandFor(keyed, 5); core.KindOf(err) != core.Conflict {
-		t.Errorf("at level 5: %v", err)
-	}
 	if _, err := EncodeCommand(core.Keyed{Command: keyed.Command}); core.KindOf(err) != core.Invalid {
 		t.Errorf("without a key: %v", err)
 	}

@@ -43,16 +43,15 @@ func FuzzRepeatedVariables(f *testing.F) {
 	})
 }
 
-func TestRepeatedVariablesAreOmittedFromLevel5(t *testing.T) {
+func TestRepeatedVariablesAreOmitted(t *testing.T) {
 	large := strings.Repeat("x", 1024)
 	for _, c := range []struct {
 		lines string
 		level uint32
 		kib   int
 	}{
-		{"a,b,c\na,d,c\na,e,c", 4, 9},
-		{"a,b,c\na,d,c\na,e,c", 5, 5},
-		{strings.Repeat(large+"\n", 5) + large, 5, 3072},
+		{"a,b,c\na,d,c\na,e,c", FeatureLevel - 1, 5},
+		{strings.Repeat(large+"\n", 5) + large, FeatureLevel, 3072},
 	} {
 		if got := encodedSize(t, c.lines, c.level) >> 10; got != c.kib {
 			t.Errorf("%.20q has %d KiB at level %d, want %d", c.lines, got, c.level, c.kib)

@@ -53,16 +53,14 @@ func TestMessagesComeBackWhole(t *testing.T) {
 	check(t, &job, func() (*core.Job, error) { return ToJob(FromJob(&job)) })
 
 	plan := core.ApplyPlan{Plan: core.Plan{Waits: []core.Wait{{Job: 1, Message: why.String(), Coded: why}}}}
-	for level, want := range map[uint32]core.Wait{5: {Job: 1, Message: why.String()}, 6: {Job: 1, Coded: why}} {
-		data, err := EncodeCommandFor(plan, level)
-		if err != nil {
-			t.Fatal(err)
-		}
-		check(t, []core.Wait{want}, func() ([]core.Wait, error) {
-			command, err := DecodeCommand(data)
-			return command.(core.ApplyPlan).Plan.Waits, err
-		})
+	data, err := EncodeCommandFor(plan, FeatureLevel)
+	if err != nil {
+		t.Fatal(err)
 	}
+	check(t, []core.Wait{{Job: 1, Coded: why}}, func() ([]core.Wait, error) {
+		command, err := DecodeCommand(data)
+		return command.(core.ApplyPlan).Plan.Waits, err
+	})
 }
 
 func check[T any](t *testing.T, want T, back func() (T, error)) {

@@ -3,8 +3,3 @@ agent {
   controllers = ["unix:/var/lib/rowel/rowel.sock"]
   spool_dir   = "/var/lib/rowel-agent" # separate from the controller's data_dir
 }
-
-# A new cluster starts in strict mode. An existing one keeps its mode.
-bootstrap {
-  strict = true
-}

@@ -1,8 +1,8 @@
 package e2e
 
 import (
-	"slices"
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"slices"
 	"bufio"
 	"cmp"
 	"context"
@@ -10,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"

@@ -34,36 +34,18 @@ func (c *Client) EditedBlocks(ctx context.Context) (blocks []core.EditedBlock, e
 	return convertAll(response.GetEdited(), wire.ToEditedBlock), err
 }
 
-// SpecLevel returns the cluster's feature level at the last replacement or edit of its specification. It is 0 if that was
-// below level 6, or if there was none.
-func (c *Client) SpecLevel(ctx context.Context) (level uint32, err error) {
-	response, err := callSpecGet(ctx, c, &wire.GetSpecRequest{OnlySlurm: true})
-	return response.GetChangedAtLevel(), err
-}
-
-// Preserves reports whether the cluster applies [core.ClusterSpec.PreserveStrictDefaults] to every specification.
-func (c *Client) Preserves(ctx context.Context) (preserves bool, err error) {
-	response, err := callSpecGet(ctx, c, &wire.GetSpecRequest{OnlySlurm: true})
-	return response.GetPreserves(), err
-}
-
 // SpecAppliedAt returns the log index of the last replacement of the specification. A command has made any later
-// activation of a plugin. It is 0 if there was none, or if the controller is too old to say.
+// activation of a plugin. It is 0 if there was none.
 func (c *Client) SpecAppliedAt(ctx context.Context) (index uint64, err error) {
 	response, err := callSpecGet(ctx, c, &wire.GetSpecRequest{OnlySlurm: true})
 	return response.GetAppliedAt(), err
 }
 
-// PreserveDefaults sets the keys that the cluster's upgrades have written, as the cluster does with a specification that
-// omits them. It likewise gives users the cluster's spelling.
-func (c *Client) PreserveDefaults(ctx context.Context, spec *core.ClusterSpec) error {
+// ResolveUsers gives the users of a specification the cluster's spelling and aliases, as [Client.ReplaceSpec] does.
+func (c *Client) ResolveUsers(ctx context.Context, spec *core.ClusterSpec) error {
 	response, err := callSpecGet(ctx, c, &wire.GetSpecRequest{OnlySlurm: true, ResolveUsers: spec.UserNames(), WithAliases: true})
 	spec.RenameUsers(response.GetUserNames())
 	spec.InheritUserAliases(response.GetUserAliases())
-	if response.GetPreserves() {
-		spec.PreserveStrictDefaults()
-	}
-	spec.PreserveDefaultsOf(response.GetUpgradedFrom())
 	return err
 }
 

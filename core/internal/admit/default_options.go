@@ -24,7 +24,7 @@ func applyDefaultOptions(view *state.View, job *core.Submission) {
 	hasCorePerTask := terms.Layout.ThreadsPerCore == 1 || terms.Layout.SiblingThreads
 	if defaults.OneTaskPerCore && !hasCorePerTask && omits("ntasks-per-core") && omits("hint") {
 		terms.Layout.GiveCorePerTask(job.Spec.CPUsPerTask)
-		normalizeLayout(view, &terms.Layout)
+		normalizeLayout(&terms.Layout)
 	}
 	if !terms.Empty() {
 		job.Spec.Terms = &terms

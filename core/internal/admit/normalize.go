@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/cluster"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -22,37 +20,27 @@ func Normalize(view *state.View, job *core.Submission) {
 	normalizeMemory(job)
 	spec.Partition = cmp.Or(spec.Partition, rules.ReservedPartition(spec))
 	if job.Options != nil { // else a program has given the exact times
-		RoundTimes(rules, spec.Partition, &spec.TimeLimit)
+		RoundTime(&spec.TimeLimit)
 		if spec.Terms != nil {
-			RoundTimes(rules, spec.Partition, &spec.Terms.MinTime)
+			RoundTime(&spec.Terms.MinTime)
 		}
 	}
-	if *rules.JobRules(cmp.Or(spec.Partition, rules.Default().Name)).PreferMostNodes {
-		preferMostNodes(job)
-	}
+	preferMostNodes(job)
 	if spec.Terms != nil {
-		normalizeLayout(view, &spec.Terms.Layout)
-	}
-	if !view.Has(feature.CPULayout) {
-		restrictToPlainCores(spec)
+		normalizeLayout(&spec.Terms.Layout)
 	}
 }
 
-func normalizeLayout(view *state.View, layout *core.CPULayout) {
-	layout.IdleThreadMemory = layout.IdleThreadMemory && view.Has(feature.IdleThreadMemory)
-	corePerCPU := !view.Has(feature.SiblingThreads) || *cmp.Or(view.SlurmSettings().CoreForEachCPU, new(false))
-	layout.SiblingThreads = layout.SiblingThreads && !corePerCPU
+func normalizeLayout(layout *core.CPULayout) {
 	if layout.SiblingThreads {
 		layout.ThreadsPerCore = 0
 	}
 }
 
-// RoundTimes rounds time limits up to whole minutes where a partition follows Slurm's rules for them. It skips nil.
-func RoundTimes(rules *cluster.Rules, partition string, limits ...*time.Duration) {
-	for _, limit := range limits {
-		if limit != nil && *limit > 0 && *rules.JobRules(cmp.Or(partition, rules.Default().Name)).SlurmTimeLimits {
-			*limit = (min(*limit, core.MaxTimeLimit+1) + time.Minute - 1).Truncate(time.Minute)
-		}
+// RoundTime rounds a time limit up to whole minutes, as Slurm does. It skips nil.
+func RoundTime(limit *time.Duration) {
+	if limit != nil && *limit > 0 {
+		*limit = (min(*limit, core.MaxTimeLimit+1) + time.Minute - 1).Truncate(time.Minute)
 	}
 }
 
@@ -86,13 +74,5 @@ func normalizeMemory(job *core.Submission) {
 	}
 	if job.Spec.On().MemPerGPU > 0 && job.Spec.PerNode(1).MemoryMiB == 0 {
 		job.Spec.Terms.MemPerGPU = 0 // without GPUs it would mean unlimited memory, in place of the partition's default
-	}
-}
-
-// restrictToPlainCores serves --hint=nomultithread during a rolling upgrade as the older controllers do: on nodes
-// with one thread per core.
-func restrictToPlainCores(spec *core.JobSpec) {
-	if on := spec.Terms; on != nil && on.Layout == (core.CPULayout{ThreadsPerCore: 1}) {
-		on.Layout, on.Constraint = core.CPULayout{}, core.JoinConstraints(on.Constraint, core.LabelThreads+"=1")
 	}
 }

@@ -4,6 +4,10 @@
 // A new cluster has every feature. To follow today's behaviour, read each test for one as true.
 package feature
 
+// Served is the lowest level at which a controller serves. Below it, a controller only replays and replicates, so only
+// the state machine and the readers of stored data test a level up to this one.
+const Served = 9
+
 // Before release 0.1.0, which has level 3.
 const (
 	Attempts = 2 // the attempts of requeued jobs are kept
@@ -126,7 +130,8 @@ const (
 
 // Since release 0.7.0.
 const (
-	Backlog    = 10 // an entry's work is bounded, and the elements of an array that share a fate stay one record
-	OwnerNames = 10 // a job's owner has both its UID and its user's name
-	JobGroups  = 10 // core.Payload.Groups
+	Backlog      = 10 // an entry's work is bounded, and the elements of an array that share a fate stay one record
+	OwnerNames   = 10 // a job's owner has both its UID and its user's name
+	JobGroups    = 10 // core.Payload.Groups
+	OneBehaviour = 10 // the retired keys of the specification are gone, and no key keeps an earlier default
 )

@@ -16,8 +16,3 @@ tls {
 metrics {
   listen = env.METRICS_LISTEN
 }
-
-# A new cluster starts in strict mode. An existing one keeps its mode.
-bootstrap {
-  strict = true
-}

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -15,6 +16,7 @@ import (
 // members announce a higher one. It never falls, and an older version does not start.
 type Level struct {
 	Known   uint32 // to this version
+	Served  uint32 // see consensus.Config.ServedLevel
 	cluster atomic.Uint32
 }
 
@@ -27,6 +29,18 @@ func NewLevel(known uint32) *Level {
 
 // Cluster returns the cluster's level.
 func (l *Level) Cluster() uint32 { return l.cluster.Load() }
+
+// IsServed reports whether this version serves at the cluster's level.
+func (l *Level) IsServed() bool { return l.Cluster() >= l.Served }
+
+// CheckServed returns an Unavailable error unless IsServed.
+func (l *Level) CheckServed() error {
+	if l.IsServed() {
+		return nil
+	}
+	return core.Errorf(core.Unavailable, "the cluster is at feature level %d, and this controller serves from level %d: "+
+		"upgrade a quorum of the controllers (docs/upgrading.md)", l.Cluster(), l.Served)
+}
 
 // Reach raises the level to that of an entry or snapshot, or returns an error if this version does not support it.
 func (l *Level) Reach(at uint32, machine Machine) error {

@@ -31,6 +31,7 @@ type Config struct {
 
 	CheckRemoval func(*raft.Raft)
 	IsRemoved    func() bool
+	IsServed     func() bool // see fsm.Level
 	SyncedAt     func() time.Time
 	Transfer     func(ctx context.Context, ref string) error
 }
@@ -124,7 +125,7 @@ func (mon *Monitor) leadership(r *raft.Raft) Leadership {
 	}
 	address, id := r.LeaderWithID()
 	return Leadership{
-		Leading:  mon.Server.Leads(r),
+		Leading:  mon.Server.Leads(r) && mon.IsServed(),
 		LeaderID: string(id), LeaderName: identity.NameOf(string(id)), LeaderAddress: string(address),
 		Term: r.CurrentTerm(),
 	}
@@ -151,10 +152,12 @@ func (mon *Monitor) readiness(r *raft.Raft, l Leadership) string {
 		return local.ReadyCatchingUp
 	case !mon.hasLeader(r, l):
 		return local.ReadyNoLeader
-	case !mon.hasCaughtUp(r, l):
+	case !mon.hasCaughtUp(r):
 		return local.ReadyCatchingUp
 	case mon.Commits.Stall() != "":
 		return local.ReadyStalled
+	case !mon.IsServed():
+		return local.ReadyUpgrading
 	}
 	return local.ReadyOK
 }
@@ -180,7 +183,7 @@ func (mon *Monitor) checkStall(r *raft.Raft) bool {
 func (mon *Monitor) hasLeader(r *raft.Raft, l Leadership) bool {
 	if r.State() == raft.Leader {
 		mon.followed = time.Time{} // no grace for a leader that steps down
-		return l.Leading
+		return mon.Server.Leads(r)
 	}
 	now := time.Now()
 	if l.LeaderID != "" && now.Sub(r.LastContact()) < 3*mon.HeartbeatTimeout {
@@ -196,13 +199,13 @@ func (mon *Monitor) isReplaying(commit uint64) bool {
 }
 
 // hasCaughtUp reports whether the state machine has reached the first commit index that this member learned.
-func (mon *Monitor) hasCaughtUp(r *raft.Raft, l Leadership) bool {
+func (mon *Monitor) hasCaughtUp(r *raft.Raft) bool {
 	if mon.caughtUp {
 		return true
 	}
 	if mon.target == 0 {
 		mon.target = mon.Progress.LeaderCommit()
-		if l.Leading {
+		if mon.Server.Leads(r) {
 			mon.target = r.CommitIndex()
 		}
 	}

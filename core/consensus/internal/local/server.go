@@ -68,6 +68,7 @@ const (
 	ReadyNoLeader   = "no-leader"
 	ReadyCatchingUp = "catching-up"
 	ReadySplitBrain = "split-brain"
+	ReadyUpgrading  = "upgrading"
 )
 
 // Ready returns the readiness state, and whether it is ReadyOK. It never blocks.

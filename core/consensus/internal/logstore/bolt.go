@@ -14,12 +14,11 @@ import (
 	bolt "go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
 )
 
-// boltStore is the Store of the Bolt backend. It keeps the log, term, vote and identity in one bbolt file. New
+// boltStore is the Store. It keeps the log, term, vote and identity in one bbolt file. New
 // entries go to the WAL and to memory, and are flushed to bbolt in bulk.
 //
 // For speed, the freelist is rebuilt on open instead of being written with each commit, and log pages are filled
@@ -44,18 +43,31 @@ func (s *boltStore) identityBucket(tx *bolt.Tx) *bolt.Bucket { return tx.Bucket(
 
 // openBoltStore opens or creates a store. It rejects a corrupt one before writing to it.
 func openBoltStore(dir, name string) (*boltStore, error) {
-	s, contents, err := openVerified(dir, name, Bolt)
+	s, contents, err := openVerified(dir, name)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.attachWAL(dir, contents); err != nil {
+	if err := s.openLog(dir, contents); err != nil {
 		return nil, errors.Join(fmt.Errorf("open %s: %w", dir, err), s.Close())
 	}
 	return s, nil
 }
 
-// openVerified opens or creates the bbolt file, after checking its integrity, owner and backend.
-func openVerified(dir, name, backend string) (*boltStore, Contents, error) {
+// openLog brings a store of any format to formatBolt.
+func (s *boltStore) openLog(dir string, contents Contents) (err error) {
+	if contents.Identity.Format == formatSegments {
+		if *contents.Identity, err = s.convertSegments(dir, *contents.Identity); err != nil {
+			return fmt.Errorf("convert the raft-wal log: %w", err)
+		}
+	}
+	if err := s.attachWAL(dir, contents); err != nil {
+		return err
+	}
+	return os.RemoveAll(filepath.Join(dir, segmentsDir))
+}
+
+// openVerified opens or creates the bbolt file, after checking its integrity and owner.
+func openVerified(dir, name string) (*boltStore, Contents, error) {
 	path := filepath.Join(dir, datadir.StoreFile)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		if err := createStore(dir, path, NewIdentity(name)); err != nil {
@@ -71,11 +83,6 @@ func openVerified(dir, name, backend string) (*boltStore, Contents, error) {
 	if owner := contents.Identity.Name; owner != name {
 		return nil, contents, fmt.Errorf("%s belongs to controller %q, this one is %q: "+
 			"use another data directory, or the old name", path, owner, name)
-	}
-	if stored := contents.backend(); stored != "" && stored != backend {
-		return nil, contents, core.Errorf(core.Invalid, "%s uses the log store %s, but the configuration says %s: "+
-			"set raft.log_store back, or start with an empty directory and let this controller join the others again",
-			dir, stored, backend)
 	}
 	s, err := openFile(path, false)
 	if err != nil {
@@ -302,8 +309,8 @@ func bounds(c *bolt.Cursor) (first, last uint64) {
 
 // findLeftovers names any log or finished snapshots in dir for an error message, or returns "" if there are none.
 func findLeftovers(dir string) (string, error) {
-	for _, backend := range []string{walFile, segmentsDir} {
-		if _, err := os.Stat(filepath.Join(dir, backend)); err == nil {
+	for _, log := range []string{walFile, segmentsDir} {
+		if _, err := os.Stat(filepath.Join(dir, log)); err == nil {
 			return "a write-ahead log is", nil
 		}
 	}

@@ -14,11 +14,11 @@ import (
 
 var identityKey = []byte("record")
 
-// Store formats. A store is created as formatWithoutWAL, and the first Open raises it to its backend's format.
+// Store formats. A store is created as formatWithoutWAL, and the first Open raises it to formatBolt.
 const (
 	formatWithoutWAL = 1
 	formatBolt       = 2
-	formatSegments   = 3
+	formatSegments   = 3 // only read; see segments.go
 )
 
 // NewIdentity returns the identity for a new store, with a random incarnation and no cluster.

@@ -9,18 +9,11 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
 	"github.com/rowelhq/rowel/core/consensus/internal/identity"
-)
-
-// Log backends.
-const (
-	Bolt    = "bbolt"    // the bbolt file, behind a write-ahead log (WAL)
-	RaftWAL = "raft-wal" // the segment files of hashicorp/raft-wal
 )
 
 // Store holds a server's Raft log, term, vote and identity. Every write is durable when it returns.
@@ -52,16 +45,11 @@ type Store interface {
 }
 
 // Open opens the store of the named server in dir, which the caller has locked, or creates an empty one. It
-// rejects a store of another server or backend. For a corrupt store the error wraps datadir.ErrCorrupt.
-func Open(dir, name, backend string, logger hclog.Logger) (Store, error) {
-	if backend == RaftWAL {
-		return openSegmentStore(dir, name, logger)
-	}
-	return openBoltStore(dir, name)
-}
+// converts a store of an earlier format, and rejects one of another server. For a corrupt store the error wraps
+// datadir.ErrCorrupt.
+func Open(dir, name string) (Store, error) { return openBoltStore(dir, name) }
 
 // Create writes a store with the given identity and term, and no log, to an empty directory.
-// The first Open chooses its backend.
 func Create(dir string, id identity.Record, term uint64) error {
 	path := filepath.Join(dir, datadir.StoreFile)
 	if err := createStore(dir, path, id); err != nil {
@@ -74,7 +62,7 @@ func Create(dir string, id identity.Record, term uint64) error {
 	return errors.Join(s.SetUint64([]byte(keyTerm), term), s.Close())
 }
 
-// Scan reads a closed store of either backend without modifying it. It calls visit for each log record in index
+// Scan reads a closed store of any format without modifying it. It calls visit for each log record in index
 // order; visit must decode a record to verify it. Corruption is added to the report. The error is for files that
 // cannot be opened, and wraps fs.ErrNotExist if the store is missing.
 func Scan(dir string, report *datadir.Report, visit func(Record)) (Contents, error) {

@@ -24,17 +24,6 @@ type Contents struct {
 	wal         walContents
 }
 
-// backend returns the store's backend, or "" if it has not been chosen yet.
-func (c Contents) backend() string {
-	switch {
-	case c.Identity.Format == formatSegments:
-		return RaftWAL
-	case c.Identity.Format == formatBolt || c.Last > 0:
-		return Bolt
-	}
-	return ""
-}
-
 // stableKeys are the keys that raft writes to the stable store.
 var stableKeys = []string{keyTerm, keyVoteTerm, keyVote}
 
@@ -96,7 +85,7 @@ func scanBolt(file io.ReaderAt, size int64, report *datadir.Report, visit func(R
 			}
 			c.Last = index
 			visit(Record{Index: index, Bytes: value, File: datadir.StoreFile, Offset: offset})
-		case bucket == "identity" && string(key) == highWaterKey: // see segmentStore
+		case bucket == "identity" && string(key) == highWaterKey: // see segments.go
 		case bucket == "stable" && slices.Contains(stableKeys, string(key)): // no checksum covers the key
 			verified, err := stripChecksum(string(key), value)
 			report.AddAt(datadir.StoreFile, offset, 0, err)

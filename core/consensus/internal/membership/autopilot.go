@@ -137,9 +137,13 @@ func (a *autopilot) deadServer(conf raftstate.Configuration) (raft.Server, bool)
 	return raft.Server{}, false
 }
 
-// raiseLevel raises the cluster's level to the highest that all members know.
+// raiseLevel raises the cluster's level to the highest that all members know. The lowest level that is served needs only
+// a quorum, so that a dead member does not keep the cluster down.
 func (m *Manager) raiseLevel(conf raftstate.Configuration) error {
 	common := m.Client.CommonLevel(conf.Servers)
+	if m.quorumKnows(conf, m.Level.Served) {
+		common = max(common, m.Level.Served)
+	}
 	if common <= m.Level.Cluster() {
 		return nil
 	}
@@ -148,4 +152,15 @@ func (m *Manager) raiseLevel(conf raftstate.Configuration) error {
 	}
 	m.Logger.Info("feature level raised", "feature_level", common)
 	return nil
+}
+
+// quorumKnows reports whether most voters support a level.
+func (m *Manager) quorumKnows(conf raftstate.Configuration, level uint32) bool {
+	knowing := 0
+	for _, s := range conf.Servers {
+		if s.Suffrage == raft.Voter && m.Client.CommonLevel([]raft.Server{s}) >= level {
+			knowing++
+		}
+	}
+	return knowing > len(conf.Voters())/2
 }

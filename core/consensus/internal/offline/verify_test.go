@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	bolt "go.etcd.io/bbolt"
 
@@ -129,7 +128,7 @@ func TestVerifyLeavesOutWhatACrashLeftOfASnapshot(t *testing.T) {
 func changed(change func(logstore.Store) error) func(*testing.T, string) {
 	return func(t *testing.T, dir string) {
 		t.Helper()
-		s, err := logstore.Open(dir, "solo", logstore.Bolt, hclog.NewNullLogger())
+		s, err := logstore.Open(dir, "solo")
 		storetest.Must(t, err)
 		storetest.Must(t, change(s), s.Close())
 	}

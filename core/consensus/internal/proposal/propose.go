@@ -74,6 +74,9 @@ func (p *Proposer) encode(ctx context.Context, command core.Command) ([]byte, er
 			return nil, err
 		}
 	}
+	if err := p.Level.CheckServed(); err != nil {
+		return nil, err
+	}
 	data, err := p.Encode(command, p.Level.Cluster())
 	if err != nil && core.KindOf(err) != core.Conflict {
 		err = core.Errorf(core.Invalid, "encode %T: %w", command, err)

@@ -27,7 +27,7 @@ func (q *Queue) Requeue(c core.RequeueJobs) (core.Controlled, error) {
 	finished := false // whether the finished records of the current reference are meant
 	return q.controlJobs(c.JobSelection, by, control{
 		begin: func(_ core.JobRef, first *core.Job, active bool) {
-			finished = c.Finished && (*q.Rules.JobRules(first.Spec.Partition).RequeueFinishedElements || !active)
+			finished = c.Finished && !(active && q.Rules.RequeuesOnlyRunning(first.Spec.Partition))
 		},
 		whole:   always,
 		revives: true,

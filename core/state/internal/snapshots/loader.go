@@ -42,7 +42,7 @@ func (b *loader) read(r *reader) (*db.State, error) {
 		return nil, err
 	}
 	if b.Rules == nil {
-		b.Rules = db.NewRules()
+		b.Rules, b.Billing = b.rulesOf(db.NewRules().Spec()), b.level >= feature.OneBehaviour
 	}
 	if err := b.applyEdits(); err != nil {
 		return nil, err
@@ -121,7 +121,7 @@ type loader struct {
 	terms  *core.Terms // the last that were read, for the next jobs to share
 
 	edits         []core.SpecEdit
-	denies        bool              // see cluster.NewDenying
+	denies        bool              // see cluster.NewLegacy
 	stateBytesDue map[string]uint64 // by plugin: the size of the entries that are still to come
 }
 

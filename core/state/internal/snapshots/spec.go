@@ -6,6 +6,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -24,8 +25,16 @@ func (b *loader) addSpec(m *wire.StoredSpec) error {
 		stored.Index = b.renew
 	}
 	b.denies = stored.Level == 0 || stored.Denies
-	b.Rules, b.Billing = cluster.NewDenying(&stored.Spec, b.denies), stored.Billing
+	b.Rules, b.Billing = b.rulesOf(&stored.Spec), stored.Billing
 	return b.insert(specRecord, db.Specs, db.SpecKey, stored)
+}
+
+// rulesOf returns the rules that a specification has at the snapshot's level.
+func (b *loader) rulesOf(spec *core.ClusterSpec) *cluster.Rules {
+	if b.level >= feature.OneBehaviour {
+		return cluster.New(spec)
+	}
+	return cluster.NewLegacy(spec, b.denies)
 }
 
 func (b *loader) addEdit(m *wire.StoredEdit) error {
@@ -51,7 +60,7 @@ func (b *loader) applyEdits() error {
 	if err := spec.Validate(); err != nil {
 		return err
 	}
-	b.Rules = cluster.NewDenying(&spec, b.denies)
+	b.Rules = b.rulesOf(&spec)
 	return nil
 }
 
@@ -59,8 +68,8 @@ func (b *loader) applyEdits() error {
 func (b *loader) preserveDefaults() {
 	if b.UpgradedFrom > 0 {
 		spec := *b.Rules.Spec()
-		spec.PreserveDefaultsOf(b.UpgradedFrom)
-		b.Rules = cluster.NewDenying(&spec, b.denies)
+		cluster.PreserveDefaultsOf(&spec, b.UpgradedFrom)
+		b.Rules = b.rulesOf(&spec)
 	}
 }
 

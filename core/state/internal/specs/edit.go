@@ -22,7 +22,7 @@ func (e *Editor) Edit(c core.EditSpec) (core.SpecReplaced, error) {
 	if index != c.Seen {
 		return core.SpecReplaced{}, core.Refuse(core.Conflict, "specification_changed")
 	}
-	c.Blocks = withoutPlugins(&c.Blocks)
+	c.Blocks = e.withCurrentKeys(withoutPlugins(&c.Blocks))
 	before, next := e.Rules.Spec(), e.Rules.Spec().Edited(&c.SpecEdit)
 	totals := db.StoredEdit{EditedBlock: core.EditedBlock{BlockKey: db.TotalsKey}, Index: e.Index}
 	totals.Bytes = e.specBytes() + int64(len(textOf(&next, c.Keys...))-len(textOf(before, c.Keys...)))

@@ -89,12 +89,15 @@ func (e *Editor) reassigned(spec *core.JobSpec) *core.JobSpec {
 	if known := e.assigned[spec]; known != nil {
 		return known
 	}
-	next := *e.withoutLostPartitions(spec)
+	next := *spec
+	e.keepUnlimitedMemory(&next)
+	next = *e.withoutLostPartitions(&next)
 	e.Rules.Reassign(&next)
 	if class := e.Classes.Of(e.Rules, &next); next.Omits(core.OmittedTime) && class.Partition != nil {
 		next.TimeLimit = class.DefaultTime(&next)
 	}
-	if cluster.KeyOf(&next) == cluster.KeyOf(spec) && next.Terms == spec.Terms && next.TimeLimit == spec.TimeLimit {
+	isMarkedAlike := next.Omits(core.OmittedMemoryLimit) == spec.Omits(core.OmittedMemoryLimit)
+	if cluster.KeyOf(&next) == cluster.KeyOf(spec) && next.Terms == spec.Terms && next.TimeLimit == spec.TimeLimit && isMarkedAlike {
 		return nil
 	}
 	lazymap.Set(&e.assigned, spec, new(next))

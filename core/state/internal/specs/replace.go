@@ -41,14 +41,10 @@ func (e *Editor) noteSpecLevel() {
 
 // rulesOf returns the rules of the next specification.
 func (e *Editor) rulesOf(spec *core.ClusterSpec) *cluster.Rules {
-	return cluster.NewDenying(spec, !e.Has(feature.SpecLevels) || e.Rules.Denies())
-}
-
-// PreserveDefaultsOf writes the keys that keep an earlier level's defaults, in this and every later specification.
-func (e *Editor) PreserveDefaultsOf(level uint32) {
-	spec := *e.Rules.Spec()
-	spec.PreserveDefaultsOf(level)
-	e.UpgradedFrom, e.Rules = level, e.rulesOf(&spec)
+	if e.Has(feature.OneBehaviour) {
+		return cluster.New(spec)
+	}
+	return cluster.NewLegacy(spec, !e.Has(feature.SpecLevels) || e.Rules.Denies())
 }
 
 // Current returns the specification with the active plugins, and the index of the last change to either.
@@ -93,18 +89,14 @@ func kindOrder(kind core.PluginKind) int {
 
 // Replace gives the cluster another specification, or leaves everything as it is.
 func (e *Editor) Replace(c core.ReplaceSpec) (core.SpecReplaced, error) {
-	spec := c.Spec
+	spec := e.withCurrentKeys(c.Spec)
 	spec.Normalize()
 	if err := spec.ValidateAfter(e.Rules.Spec(), e.Level); err != nil {
 		return core.SpecReplaced{}, err
 	}
 	e.Flush()
 	before, index := Current(e.Txn, e.Rules)
-	if e.Has(feature.PreservedKeys) && e.Rules.Denies() {
-		before.PreserveStrictDefaults()
-		spec.PreserveStrictDefaults()
-	}
-	spec.PreserveDefaultsOf(e.UpgradedFrom)
+	e.preserveDefaults(&before, &spec)
 	billing := e.Billing || c.Bills
 	if EqualSpecs(&before, &spec) && billing == e.Billing {
 		return core.SpecReplaced{Index: index, Unchanged: true}, nil

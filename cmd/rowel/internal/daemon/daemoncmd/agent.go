@@ -1,19 +1,18 @@
 package daemoncmd
 
 import (
-	"slices"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/urfave/cli/v2"
 
-	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/lite"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/agentcert"
@@ -23,11 +22,13 @@ import (
 	"github.com/rowelhq/rowel/core/agent/checkup"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/api"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/sharedconf"
 	"golang.org/x/sys/unix"
+
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/sharedconf"
 )
 
 // Agent returns the command "rowel agent".
@@ -188,7 +189,7 @@ func resetAgent(c *cli.Context) error {
 // agent adopts them.
 func newAgent(
 	ctx context.Context, c *config.Config, version string, controllers *discovery.List, endJobs bool, startSocket func() (func(), error),
-	shared agent.SharedSettings, logger hclog.Logger, options ...api.Option,
+	shared agent.SharedSettings, logger hclog.Logger, options ...apiclient.Option,
 ) (*agent.Agent, error) {
 	capacity, err := capacityOf(c)
 	if err != nil {

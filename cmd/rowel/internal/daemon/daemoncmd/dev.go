@@ -19,7 +19,6 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
-	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/remote"
@@ -28,6 +27,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/runcmd"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
+	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
 	"github.com/rowelhq/rowel/core/plugin"
@@ -79,9 +79,6 @@ func runDev(c *cli.Context, console Console) error {
 	}
 	if err := bindLoopback(loaded, c.Int("port")); err != nil {
 		return command.UsageErrorf("dev: %w", err)
-	}
-	if c.IsSet("strict") {
-		loaded.Bootstrap.Strict = c.Bool("strict")
 	}
 	argv := c.Args().Slice()
 	if len(argv) > 0 && argv[0] == "--" {

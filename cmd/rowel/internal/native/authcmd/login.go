@@ -1,9 +1,9 @@
 package authcmd
 
 import (
-	"slices"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"

@@ -44,7 +44,6 @@ active plugins with those in FILE; anything that it leaves out is removed. FILE 
 requires --yes. It first installs the plugins that the cluster lacks: shipped ones, and those with a source, which it
 downloads and verifies (--dry-run too, but that installs nothing). The change is atomic, and is
 refused if the specification has changed meanwhile. It names each change by sacctmgr or scontrol that it undoes.
-A cluster that was created in strict mode keeps it, unless FILE sets slurm.strict to false.
 An empty FILE, or a truncated export, removes and changes nothing without --allow-incomplete.`,
 			`rowel export > spec.hcl
 			rowel apply spec.hcl --dry-run
@@ -87,10 +86,8 @@ func apply(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := keepMode(c, client, src, before, spec); err != nil {
-			return err
-		}
-		if err := client.PreserveDefaults(c.Context, spec); err != nil {
+		spec.Slurm.Strict = before.Slurm.Strict // a leader of 0.7.0 still has the key
+		if err := client.ResolveUsers(c.Context, spec); err != nil {
 			return err
 		}
 		plugins, err := planPlugins(c, client, before, spec)
@@ -98,7 +95,7 @@ func apply(c *cli.Context) error {
 			return err
 		}
 		diff := config.DiffSpecs(before, spec)
-		if err := refuseIncomplete(c, client, src, before, &diff); err != nil {
+		if err := refuseIncomplete(c, src, &diff); err != nil {
 			return err
 		}
 		if err := writePlan(c, &diff); err != nil {
@@ -154,6 +151,7 @@ func readSpec(c *cli.Context) (src []byte, complete func(current *core.ClusterSp
 	if err != nil {
 		return nil, nil, core.Errorf(core.Invalid, "read the specification: %w", command.TrimPathError(err))
 	}
+	command.WarnAll(c.App.ErrWriter, config.RetiredKeys(path, src))
 	complete = func(current *core.ClusterSpec) (*core.ClusterSpec, error) {
 		spec, err := config.ParseSections(path, src, sections, current)
 		if err != nil {

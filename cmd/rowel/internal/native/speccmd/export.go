@@ -31,15 +31,7 @@ recognizes a truncated file.`,
 			if c.Bool("json") {
 				return view.WriteJSON(c.App.Writer, spec)
 			}
-			text := config.FormatSpec(spec)
-			marked, err := marksExports(c, client)
-			if err != nil {
-				return err
-			}
-			if marked {
-				text = config.MarkSpec(text)
-			}
-			_, err = c.App.Writer.Write(text)
+			_, err = c.App.Writer.Write(config.MarkSpec(config.FormatSpec(spec)))
 			return err
 		}),
 	}
