@@ -85,16 +85,10 @@ func (m Message) Parts() (arguments []string, causes []Message) {
 }
 
 // Specific returns the message that a program should act on. It skips those that only say where their cause lies,
-// whose codes begin with "in_". It also finds the code of a sentence that an older release sent as text.
+// whose codes begin with "in_".
 func (m Message) Specific() Message {
-	arguments, causes := m.Parts()
-	switch {
-	case strings.HasPrefix(string(m.Code()), "in_") && len(causes) > 0:
+	if _, causes := m.Parts(); strings.HasPrefix(string(m.Code()), "in_") && len(causes) > 0 {
 		return causes[0].Specific()
-	case m.Code() == CodeOther && len(arguments) == 1:
-		if known, weight := recognize(arguments[0], maxRecognizedDepth); weight >= minRecognizedBytes {
-			return known.Specific()
-		}
 	}
 	return m
 }

@@ -22,7 +22,6 @@ func TestRefusalKeepsItsCodeInAnyContext(t *testing.T) {
 		`drain: job 1 does not exist; sorry`:      fmt.Errorf("drain: %w; sorry", refusal),
 		`late: job 1 does not exist`:              Errorf(Unavailable, "late: %w", refusal),
 		"job 1 does not exist\nEOF":               errors.Join(refusal, io.EOF),
-		`job 7: job 1 does not exist`:             errors.New(`job 7: job 1 does not exist`), // from an older controller
 	} {
 		m := MessageOf(err)
 		arguments, _ := m.Specific().Parts()
@@ -91,24 +90,6 @@ func TestEverySentenceTakesTheOperandsOfItsReleasedWordings(t *testing.T) {
 func TestReleasedSentencesNeverChange(t *testing.T) {
 	if sum := fmt.Sprintf("%x", sha256.Sum256([]byte(releasedSentences))); sum != "3b18ead6d3555127675d3c2d605e96efd3ea871e209a9a946a1282ea4e579658" {
 		t.Errorf("sentences_released.txt has the checksum %s: restore it, and reword sentences.txt instead", sum)
-	}
-}
-
-func TestSentencesOfOlderReleasesAreRecognized(t *testing.T) {
-	// These have too few fixed words, or the same ones as another code.
-	ambiguous := []Code{"held", "automation_notice", "policy_deferred", "node_state_conflict", "node_range_too_long"}
-	if got := Text("node \"n1\" does not exist: `rowel nodes` lists the registered nodes").Specific().Code(); got != "node_not_found" {
-		t.Errorf("the API's variant of node_not_found is taken for %s", got)
-	}
-	for code := range releasedFormats() {
-		m, level := sample(code, releasedSentences), uint32(5)
-		if strings.HasSuffix(string(code), "@3") {
-			level = 3
-		}
-		text := m.SentenceAt(level)
-		if got := Text(text).Specific().Code(); (got == m.Specific().Code()) == slices.Contains(ambiguous, code) {
-			t.Errorf("%s: %q is taken for %s", code, text, got)
-		}
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/chans"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
@@ -69,18 +68,4 @@ func (r *Registry) ruleData(ctx context.Context, rule *guest, view *state.View) 
 // Data returns a copy of a plugin's current state and feeds, or nil if it declares neither.
 func (r *Registry) Data(p *plugin.Plugin) *abi.Data {
 	return new(plugindata.Reader).Read(r.config.View(), p.Manifest().Name, p.Manifest().Inputs)
-}
-
-// checkDataLevel refuses a plugin with state or feeds while the cluster cannot replicate them.
-func (r *Registry) checkDataLevel(m abi.Manifest) error {
-	if plugindata.Declared(m.Inputs) && !r.config.View().Has(feature.PluginData) {
-		return core.Errorf(core.Conflict, "plugin %s uses state or data feeds, which require feature level %d: upgrade all controllers first",
-			m.Name, feature.PluginData)
-	}
-	checkState := m.Kind == abi.KindCheck && slices.Contains(m.Inputs, abi.InputState)
-	if (checkState || len(plugin.StateGrants(m)) > 0) && !r.config.View().Has(feature.SharedPluginData) {
-		return core.Errorf(core.Conflict, "plugin %s uses the state of a node or of another plugin, which requires feature level %d: "+
-			"upgrade all controllers first", m.Name, feature.SharedPluginData)
-	}
-	return nil
 }

@@ -22,9 +22,6 @@ func (r *Registry) Inspect(ctx context.Context, module []byte, signature string)
 	}
 	defer loaded.Close(context.WithoutCancel(ctx)) // it has no other user, so this does not block
 	m := loaded.Manifest()
-	if err := r.checkDataLevel(m); err != nil {
-		return core.Plugin{}, err
-	}
 	p := core.Plugin{
 		Name: m.Name, Version: m.Version, Kind: core.PluginKind(m.Kind), Description: m.Description,
 		ConfigSchema: m.ConfigSchema, Grants: m.Grants, OnFailure: m.OnFailure,

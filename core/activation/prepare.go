@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // Prepare loads, configures and tests the plugin that a command would activate, so that it is ready when the command is
@@ -44,10 +43,6 @@ func (r *Registry) prepareProposal(ctx context.Context, c core.ActivatePlugin, p
 	}
 	if err := c.Fits(p); err != nil {
 		return err
-	}
-	if c.Partition == core.ShadowSlot && p.Kind != core.PluginPolicy && !view.Has(feature.PluginSafety) {
-		return core.Errorf(core.Conflict, "shadow mode for kind %s requires feature level %d: upgrade all controllers first",
-			p.Kind.Title(), feature.PluginSafety)
 	}
 	if err := requireGrants(p, c.Grants); err != nil {
 		return err

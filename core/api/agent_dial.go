@@ -7,8 +7,6 @@ import (
 	"io"
 	"syscall"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
 	apiclient "github.com/rowelhq/rowel/core/api/client"
@@ -38,8 +36,6 @@ func AgentDialer(options ...apiclient.Option) agent.Dialer {
 		switch {
 		case err == nil:
 			return upgradedStream{Client: stream}, nil
-		case errors.Is(err, agentconn.ErrUnsupported):
-			return dialHTTP2(ctx, address, o)
 		case !errors.As(err, &refusal):
 			return connectionFailed(fmt.Errorf("open the agent's stream: %w", err)), nil
 		case refusal.Kind == core.NotLeader:
@@ -59,7 +55,7 @@ func connectionFailed(err error) failedStream {
 	return failedStream{core.Errorf(core.Unavailable, "%w", err)}
 }
 
-// upgradedStream reports the end of a leadership as a Connect stream does.
+// upgradedStream reports the end of a leadership as an agent.NotLeaderError.
 type upgradedStream struct {
 	*agentconn.Client
 	awaitInvitation func(deposed bool) *invitation // waits for an election; nil: the agent has no standby connections
@@ -87,38 +83,3 @@ func (failedStream) Send(*wire.AgentMessage) error               { return io.EOF
 func (s failedStream) Receive() (*wire.ControllerMessage, error) { return nil, s.cause }
 func (failedStream) CloseRequest() error                         { return nil }
 func (failedStream) CloseResponse() error                        { return nil }
-
-// dialHTTP2 opens a Connect stream, which is all that a 0.1.0 controller offers.
-func dialHTTP2(ctx context.Context, address string, o rpc.Options) (agent.Stream, error) {
-	conn, err := rpc.NewLazyConn(address, o)
-	if err != nil {
-		return nil, err
-	}
-	context.AfterFunc(ctx, conn.Close)
-	return &agentStream{conn.AgentService().Connect(ctx)}, nil
-}
-
-type clientStream = connect.BidiStreamForClient[wire.AgentMessage, wire.ControllerMessage]
-
-// agentStream gives the generated stream's errors their kinds.
-type agentStream struct{ *clientStream }
-
-// Send sends one message. io.EOF means that the controller has ended the stream, and that Receive returns why.
-func (s *agentStream) Send(message *wire.AgentMessage) error {
-	wire.RepairText(message) // it quotes file names, programs and the kernel
-	err := s.clientStream.Send(message)
-	if errors.Is(err, io.EOF) {
-		return io.EOF
-	}
-	return rpc.FromStatus(err)
-}
-
-// Receive returns the next message, or why the stream ended.
-func (s *agentStream) Receive() (*wire.ControllerMessage, error) {
-	message, err := s.clientStream.Receive()
-	var refusal *connect.Error
-	if errors.As(err, &refusal) && rpc.KindOfStatus(refusal) == core.NotLeader {
-		return nil, &agent.NotLeaderError{Leader: refusal.Meta().Get(rpc.LeaderHeader)}
-	}
-	return message, rpc.FromStatus(err)
-}

@@ -17,13 +17,9 @@ import (
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
-// Connect serves one agent over HTTP/2 for as long as this replica leads.
-func (s agentService) Connect(ctx context.Context, stream *connect.BidiStream[wire.AgentMessage, wire.ControllerMessage]) error {
-	if err := s.redirect(ctx); err != nil {
-		return err
-	}
-	abort, _ := ctx.Value(abortKey{}).(func())
-	return s.serve(ctx, stream.Peer().Addr, stream, abort)
+// Connect refuses an agent that has not asked for an upgrade.
+func (s agentService) Connect(context.Context, *connect.BidiStream[wire.AgentMessage, wire.ControllerMessage]) error {
+	return core.Refuse(core.Invalid, "agent_upgrade_missing", agentconn.Protocol)
 }
 
 // upgradable serves the agents that ask for an upgrade, and passes other requests on.
@@ -149,24 +145,4 @@ func (s serverStream) Receive() (*wire.AgentMessage, error) {
 }
 
 // Abort makes every Send and Receive return an error soon.
-func (s serverStream) Abort() {
-	if s.abort != nil {
-		s.abort()
-	}
-}
-
-type abortKey struct{}
-
-// abortable lets the handlers below it cut their request's connection by deadlines in
-// the past.
-func abortable(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		control := http.NewResponseController(w)
-		abort := func() {
-			past := time.Unix(1, 0)
-			_ = control.SetReadDeadline(past)
-			_ = control.SetWriteDeadline(past)
-		}
-		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), abortKey{}, abort)))
-	})
-}
+func (s serverStream) Abort() { s.abort() }

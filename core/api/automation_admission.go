@@ -133,7 +133,7 @@ func (s *Server) checkUserOfAction(view *state.View, name string) error {
 // job then gets nothing that they have not admitted, and one user's lookup does not stop everybody's recurring jobs.
 func (s *Server) keepsAdmission(view *state.View, update *core.UpdateJobs, preview *state.UpdatePreview) bool {
 	setsOnlyBegin := update.Changes == core.JobChanges{Begin: update.Changes.Begin}
-	if !setsOnlyBegin || preview.Err != nil || len(preview.Jobs) == 0 || !s.rulesReadGroups() {
+	if !setsOnlyBegin || preview.Err != nil || len(preview.Jobs) == 0 || !s.config.Plugins.ReadsGroups() {
 		return false
 	}
 	job := preview.Jobs[0].Spec

@@ -8,7 +8,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
@@ -56,17 +55,9 @@ func (s backupStatusService) record(ctx context.Context, _ identity, q *wire.Rec
 	sent := q.GetBackup()
 	c := core.RecordBackup{
 		Host: sent.GetHost(), Interval: time.Duration(sent.GetIntervalNanoseconds()), Records: sent.GetRecords(), Failure: sent.GetFailure(),
-		Refused: sent.GetRefused(),
+		Lacks: sent.GetLacks(), Unscheduled: sent.GetUnscheduled(),
 	}
-	if s.server.config.View().Has(feature.CompleteBackups) {
-		c.Lacks, c.Unscheduled = sent.GetLacks(), sent.GetUnscheduled()
-	} else if sent.GetUnscheduled() {
-		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "recording a backup")
-	}
-	switch {
-	case !s.server.config.View().Has(feature.ScheduledBackups):
-		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "recording a backup")
-	case c.Interval < 0 || c.Interval > core.MaxBackupInterval:
+	if c.Interval < 0 || c.Interval > core.MaxBackupInterval {
 		return nil, core.Refuse(core.Invalid, "backup_interval_invalid", c.Interval.String())
 	}
 	answer := &wire.RecordBackupResponse{}
@@ -103,9 +94,6 @@ func (s historyService) restoreOwn(ctx context.Context, config *ImportConfig, ba
 // last, so a batch that it has needs no other controller.
 func (s historyService) storeEverywhere(ctx context.Context, config *ImportConfig, batch *wire.ImportBatch) (missing int, err error) {
 	view := s.server.config.View()
-	if !view.Has(feature.RestoredResults) {
-		return 0, core.Refuse(core.Conflict, "feature_level_too_low", "restoring job history")
-	}
 	missing, err = config.History.RestoreOwn(batch, true)
 	if err != nil {
 		return 0, err

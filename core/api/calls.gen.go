@@ -433,7 +433,7 @@ func (s jobService) Priorities(ctx context.Context, request *connect.Request[wir
 type jobChangeService struct{ server *Server }
 
 func (s jobChangeService) LastChange(ctx context.Context, request *connect.Request[wire.LastChangeRequest]) (*connect.Response[wire.LastChangeResponse], error) {
-	return read(ctx, s.server, false, request, emptyIfUnknown(wireconnect.JobChangeServiceClient.LastChange), s.lastChange)
+	return read(ctx, s.server, false, request, wireconnect.JobChangeServiceClient.LastChange, s.lastChange)
 }
 
 type nodeService struct{ server *Server }
@@ -646,7 +646,7 @@ func (s archiveService) TakeOver(ctx context.Context, request *connect.Request[w
 type stepService struct{ server *Server }
 
 func (s stepService) List(ctx context.Context, request *connect.Request[wire.ListStepsRequest]) (*connect.Response[wire.ListStepsResponse], error) {
-	return read(ctx, s.server, request.Msg.GetStale(), request, emptyIfUnknown(wireconnect.StepServiceClient.List), s.list)
+	return read(ctx, s.server, request.Msg.GetStale(), request, wireconnect.StepServiceClient.List, s.list)
 }
 
 func (s stepService) Signal(ctx context.Context, request *connect.Request[wire.SignalStepRequest]) (*connect.Response[wire.ControlResponse], error) {

@@ -8,7 +8,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -141,8 +140,7 @@ func (s *Server) planRenewal(cert core.Certificate) (*pki.Authority, pki.Renewal
 func (s *Server) recordCertificate(ctx context.Context, record core.RecordCertificate) error {
 	view, name := s.config.View(), record.Certificate.Name
 	known := view.AgentCertificate(name)
-	if !view.Has(feature.AgentCertificates) ||
-		known != nil && known.Serial == record.Certificate.Serial && known.Retired == view.Evicted(name) {
+	if known != nil && known.Serial == record.Certificate.Serial && known.Retired == view.Evicted(name) {
 		return nil
 	}
 	_, err := s.config.Replica.Propose(ctx, record)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -15,6 +16,10 @@ type Forecast interface {
 	Foresee(job *core.Job) core.Explanation
 	// Expected returns the starts that the last plan expects. Only a leader knows any.
 	Expected() []core.ExpectedStart
+	// Site returns the priorities that plugins give.
+	Site() cluster.Site
+	// UnknownOrder names a policy that takes the jobs of these partitions, or of any, in an order that it does not report.
+	UnknownOrder(partitions ...string) (policy string)
 }
 
 // explain says why a job waits, and on request how one that has started is doing.

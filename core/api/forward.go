@@ -75,17 +75,6 @@ func respond[A any](answer *A, err error) (*connect.Response[A], error) {
 	return connect.NewResponse(answer), nil
 }
 
-// emptyIfUnknown makes a method answer with an empty message if the leader is too old to have it.
-func emptyIfUnknown[C, Q, A any](remote method[C, Q, A]) method[C, Q, A] {
-	return func(leader C, ctx context.Context, request *connect.Request[Q]) (*connect.Response[A], error) {
-		answer, err := remote(leader, ctx, request)
-		if connect.CodeOf(err) == connect.CodeUnimplemented {
-			return connect.NewResponse(new(A)), nil
-		}
-		return answer, err
-	}
-}
-
 // onLeader serves a call locally if this replica leads, and otherwise forwards it.
 func onLeader[C, Q, A any](
 	ctx context.Context, s *Server, request *connect.Request[Q], remote method[C, Q, A],
@@ -210,9 +199,6 @@ func fromLeader(ctx context.Context, err error) error {
 	}
 	if rpc.IsDialError(err) {
 		return core.Refuse(core.Unavailable, "leader_unreachable", err)
-	}
-	if rpc.IsKeyUnsupported(ctx, err) {
-		return connect.NewError(connect.CodeUnimplemented, errKeysUnsupported)
 	}
 	if rpc.IsUnread(err) {
 		return rpc.Unread(rpc.FromStatus(err))

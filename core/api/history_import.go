@@ -8,7 +8,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -49,17 +48,9 @@ func (s historyService) config() (*ImportConfig, error) {
 	return s.server.config.Imports, nil
 }
 
-// importConfig is config for the calls that need every controller to know imports.
-func (s historyService) importConfig() (*ImportConfig, error) {
-	if !s.server.config.View().Has(feature.HistoryImport) {
-		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "imported job history")
-	}
-	return s.config()
-}
-
 // planImport says which jobs the leader lacks.
 func (s historyService) planImport(_ context.Context, q *wire.PlanImportRequest) (*wire.PlanImportResponse, error) {
-	config, err := s.importConfig()
+	config, err := s.config()
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +65,7 @@ func (s historyService) planImport(_ context.Context, q *wire.PlanImportRequest)
 
 // importBatch stores a batch on the leader and on enough other voters for a majority. The rest copy it later.
 func (s historyService) importBatch(ctx context.Context, batch *wire.ImportBatch) (*wire.ImportResponse, error) {
-	config, err := s.importConfig()
+	config, err := s.config()
 	if err != nil {
 		return nil, err
 	}

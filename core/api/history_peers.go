@@ -21,7 +21,7 @@ type historyPeer struct {
 	address string
 }
 
-// HistoryPeer returns the imported jobs and stored scripts of the controller at an address. One that is too old has none.
+// HistoryPeer returns the imported jobs and stored scripts of the controller at an address.
 func (s *Server) HistoryPeer(address string) history.Peer { return historyPeer{s, address} }
 
 // peerAt names the member that has an API address, if there is one.
@@ -50,28 +50,21 @@ func askPeer[C, Q, A any](ctx context.Context, p historyPeer, call method[C, Q, 
 	return response.Msg, nil
 }
 
-func unlessOlder(err error) error {
-	if err == nil || connect.CodeOf(err) == connect.CodeUnimplemented {
-		return nil
-	}
-	return rpc.FromStatus(err)
-}
-
 func (p historyPeer) Address() string { return p.address }
 
 func (p historyPeer) Batches(ctx context.Context, after []byte) (*wire.ListBatchesResponse, error) {
 	list, err := askPeer(ctx, p, wireconnect.HistoryServiceClient.ListBatches, &wire.ListBatchesRequest{After: after})
-	return list, unlessOlder(err)
+	return list, rpc.FromStatus(err)
 }
 
 func (p historyPeer) Batch(ctx context.Context, id []byte) (*wire.ImportBatch, error) {
 	batch, err := askPeer(ctx, p, wireconnect.HistoryServiceClient.GetBatch, &wire.GetBatchRequest{Id: id})
-	return batch, unlessOlder(err)
+	return batch, rpc.FromStatus(err)
 }
 
 func (p historyPeer) Scripts(ctx context.Context, keys []*wire.JobKey) ([]*wire.JobScript, error) {
 	answer, err := askPeer(ctx, p, wireconnect.HistoryServiceClient.GetScripts, &wire.GetScriptsRequest{Keys: keys})
-	return answer.GetScripts(), unlessOlder(err)
+	return answer.GetScripts(), rpc.FromStatus(err)
 }
 
 func (p historyPeer) put(ctx context.Context, batch *wire.ImportBatch) error {

@@ -5,16 +5,12 @@ import (
 	"context"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
 // environments purges the history of every controller. It fails unless all have done so.
 func (s historyPurgeService) environments(ctx context.Context, q *wire.PurgeRequest) (*wire.PurgeResponse, error) {
-	if !s.server.config.View().Has(feature.ExpiringEnvironments) { // an older controller would store more
-		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "purging environments")
-	}
 	answer, err := s.ownEnvironments(ctx, q)
 	if err != nil {
 		return nil, err

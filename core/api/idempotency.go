@@ -5,16 +5,13 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"net/http"
 	"strings"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
-	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // writeKind is Call.Write of core/wire/call.proto.
@@ -70,8 +67,6 @@ func submissionKey(id identity, position int) string {
 	return hex.EncodeToString(sum[:sha256.Size/2])
 }
 
-var errKeysUnsupported = errors.New("not all controllers support idempotency keys yet: upgrade all of them first")
-
 // once answers a request on the leader. If it repeats a write that was applied, once returns the first reply instead
 // of calling do. upload is the data that followed the request, if any.
 func once[A any](ctx context.Context, s *Server, request any, upload []byte, do func(context.Context) (*A, error)) (*A, error) {
@@ -105,9 +100,6 @@ func (s *Server) writeOnce(
 	defer unlock()
 	if err := s.config.Replica.Barrier(ctx); err != nil {
 		return nil, err
-	}
-	if !s.config.View().Has(feature.Receipts) {
-		return nil, connect.NewError(connect.CodeUnimplemented, errKeysUnsupported)
 	}
 	if receipt := w.receipt(""); receipt != nil {
 		attempt.audited.Store(true) // the first attempt is in the audit log

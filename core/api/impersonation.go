@@ -10,7 +10,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/pki"
 )
 
@@ -81,7 +80,7 @@ func (s *Server) grantActsFor(creator identity, token *core.Token, asked string)
 	case asked == core.ActsForUsers:
 		token.Most = cmp.Or(token.Most, core.RoleUser.String()) // an admin can become root
 	}
-	if token.Role == core.TokenUser && s.config.View().Has(feature.ActsFor) {
+	if token.Role == core.TokenUser {
 		token.ActsFor = asked
 	}
 	return nil

@@ -43,7 +43,7 @@ func (s *Server) hasNoAccount(job *core.JobSpec, lookupErr error) bool {
 // checkGroups returns Unavailable if a job's admission may depend on groups that cannot be looked up now.
 func (s *Server) checkGroups(view *state.View, job *core.JobSpec) error {
 	named := view.Rules().Groups()
-	hasRules := s.rulesReadGroups() || len(view.ActiveSlots(core.PluginAdmission)) > 0
+	hasRules := s.config.Plugins.ReadsGroups() || len(view.ActiveSlots(core.PluginAdmission)) > 0
 	if len(named) == 0 && !hasRules {
 		return nil
 	}
@@ -58,7 +58,7 @@ func (s *Server) checkGroups(view *state.View, job *core.JobSpec) error {
 	if _, err := s.inOwnGroup(job); err != nil {
 		return err
 	}
-	if err := s.config.Names.VanishedGroup(job.UID); s.rulesReadGroups() && mayRecover(err) {
+	if err := s.config.Names.VanishedGroup(job.UID); s.config.Plugins.ReadsGroups() && mayRecover(err) {
 		return s.vanishedGroupUnavailable(job, err)
 	}
 	return s.checkGroupNames(job)
@@ -66,7 +66,7 @@ func (s *Server) checkGroups(view *state.View, job *core.JobSpec) error {
 
 // checkGroupNames returns Unavailable if an admission rule would see a group's number because its name is not known now.
 func (s *Server) checkGroupNames(job *core.JobSpec) error {
-	if !s.rulesReadGroups() {
+	if !s.config.Plugins.ReadsGroups() {
 		return nil
 	}
 	others, _ := s.config.Names.GroupIDs(job.UID) // the caller has handled a failure
@@ -76,14 +76,6 @@ func (s *Server) checkGroupNames(job *core.JobSpec) error {
 		}
 	}
 	return nil
-}
-
-// groupReader is implemented by Plugins whose admission rules can read a user's groups.
-type groupReader interface{ ReadsGroups() bool }
-
-func (s *Server) rulesReadGroups() bool {
-	rules, ok := s.config.Plugins.(groupReader)
-	return ok && rules.ReadsGroups()
 }
 
 // outageLimit is for how long "no such user" or "no such group" may be an outage of the name service. Other users' jobs
@@ -99,7 +91,7 @@ func mayRecover(err error) bool {
 // last known groups suffice.
 func (s *Server) checkGroupsOfAction(view *state.View, job *core.JobSpec) error {
 	named := view.Rules().Groups()
-	if len(named) == 0 && !s.rulesReadGroups() {
+	if len(named) == 0 && !s.config.Plugins.ReadsGroups() {
 		return nil
 	}
 	for _, name := range named {
@@ -110,7 +102,7 @@ func (s *Server) checkGroupsOfAction(view *state.View, job *core.JobSpec) error 
 	if groups, err := s.config.Names.GroupIDs(job.UID); groups == nil && mayRecover(err) {
 		return s.accountUnavailable(job.User)
 	}
-	if err := s.vanishedGroup(view, job); s.rulesReadGroups() && mayRecover(err) {
+	if err := s.vanishedGroup(view, job); s.config.Plugins.ReadsGroups() && mayRecover(err) {
 		return s.vanishedGroupUnavailable(job, err)
 	}
 	return s.checkGroupNames(job)
@@ -142,7 +134,7 @@ func (s *Server) vanishedGroup(view *state.View, job *core.JobSpec) error {
 // checkGroupsForRules is checkGroupsOfAction for an update that leaves a job where it is. The groups that are recorded
 // in the job then serve for its partition, so a deleted user's job does not make the automation wait.
 func (s *Server) checkGroupsForRules(view *state.View, job *core.JobSpec) error {
-	if !s.rulesReadGroups() {
+	if !s.config.Plugins.ReadsGroups() {
 		return nil
 	}
 	return s.checkGroupsOfAction(view, job)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/activation"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -21,9 +20,6 @@ func (s jobTableService) get(ctx context.Context, q *wire.GetJobTableRequest) (*
 		return nil, core.Refuse(core.Denied, "job_table_denied", user)
 	}
 	view := s.server.config.View()
-	if !view.Has(feature.JobTables) {
-		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "job tables")
-	}
 	table := s.server.tableOf(ctx, view, user, q.GetAutomation())
 	isInherited := table != nil && id.Role < core.RoleOperator && !(access{id, view.Rules()}).ownsTable(table)
 	if isInherited && id.UID == noID {
@@ -70,8 +66,6 @@ func (s jobTableService) put(ctx context.Context, id identity, q *wire.PutJobTab
 	switch {
 	case user != id.User && id.Role < core.RoleAdmin:
 		return nil, core.Refuse(core.Denied, "job_table_denied", user)
-	case !d.view.Has(feature.JobTables):
-		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "job tables")
 	case len(sent.GetEntries()) > core.MaxSubmissions:
 		return nil, core.Refuse(core.Invalid, "submission_count_invalid", core.MaxSubmissions, len(sent.GetEntries()))
 	}

@@ -8,13 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/state"
-	"github.com/rowelhq/rowel/core/wire"
 )
-
-// timeLimitChecker is implemented by Agents that can change the time limit of a running job.
-type timeLimitChecker interface {
-	CheckTimeLimitChange(job *core.Job) (note string, err error)
-}
 
 // checkRunning decides whether an admitted update also changes the time limit of the started jobs of one reference.
 // If it cannot, the update is refused, or limited to the pending elements of an array.
@@ -38,18 +32,13 @@ func (s *Server) checkRunning(view *state.View, c *core.UpdateJobs, preview *sta
 }
 
 func (s *Server) timeLimitNotes(view *state.View, limit time.Duration, jobs []*core.Job) (notes []string, err error) {
-	if _, err := wire.EncodeCommandFor(core.UpdateJobs{Running: true}, view.Level()); err != nil {
-		return nil, err
-	}
 	for _, job := range jobs {
-		if agents, ok := s.config.Agents.(timeLimitChecker); ok {
-			note, err := agents.CheckTimeLimitChange(job)
-			if err != nil {
-				return nil, err
-			}
-			if note != "" {
-				notes = append(notes, note)
-			}
+		note, err := s.config.Agents.CheckTimeLimitChange(job)
+		if err != nil {
+			return nil, err
+		}
+		if note != "" {
+			notes = append(notes, note)
 		}
 		if crossesReservation(view.Rules(), job, limit, time.Now()) {
 			notes = append(notes, fmt.Sprintf("job %s may now overlap a reservation, or be ended by its own", job.DisplayID()))

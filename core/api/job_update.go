@@ -176,7 +176,7 @@ func (s *Server) admitUpdate(
 			return asked, nil, err
 		}
 		update := activation.Update{Old: view.Job(job.ID), Changes: asked.Changes, User: id.User, UID: id.UID, Role: id.Role}
-		said, err := s.callRulesOnUpdate(ctx, update, &submission)
+		said, err := s.config.Plugins.AdmitUpdate(ctx, update, &submission)
 		if err == nil && preview.Pending {
 			err = view.Rules().CheckAllocation(submission.Spec, view.Nodes())
 		}
@@ -196,22 +196,7 @@ func (s *Server) admitUpdate(
 		}
 		command, notes = amended, append(notes, said...)
 	}
-	if command.Size != nil || command.KeepsLaunchName { // refuse this job alone if the cluster's feature level is too low
-		_, err = wire.EncodeCommandFor(core.UpdateJobs{Size: command.Size, KeepsLaunchName: command.KeepsLaunchName}, view.Level())
-	}
-	return command, notes, err
-}
-
-// updateAdmitter is implemented by Plugins that tell rules about the old job and the caller.
-type updateAdmitter interface {
-	AdmitUpdate(ctx context.Context, update activation.Update, job *core.Submission) (notes []string, err error)
-}
-
-func (s *Server) callRulesOnUpdate(ctx context.Context, update activation.Update, job *core.Submission) ([]string, error) {
-	if rules, ok := s.config.Plugins.(updateAdmitter); ok {
-		return rules.AdmitUpdate(ctx, update, job)
-	}
-	return s.config.Plugins.Admit(ctx, job.Spec.User, job)
+	return command, notes, nil
 }
 
 // amendUpdate adds to an update the difference between the request that rules were given and their result.

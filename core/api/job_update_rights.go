@@ -5,7 +5,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/diagnose"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -32,7 +31,7 @@ func limitToCaller(id identity, view *state.View, update core.UpdateJobs, previe
 		if !decides && (update.Changes.Output != nil || update.Changes.Error != nil) {
 			return update, core.Refuse(core.Denied, "job_files_denied", preview.Ref)
 		}
-		hasOpenedFiles := len(preview.Started) > 0 && view.Has(feature.LaunchNames)
+		hasOpenedFiles := len(preview.Started) > 0
 		if update.Changes.Name != nil && (!decides || hasOpenedFiles) {
 			update.KeepsLaunchName = true
 		}

@@ -24,9 +24,6 @@ func (d commandBuilder) validate(command core.SubmitJobs) error {
 		if err != nil {
 			return err
 		}
-		if d.view.OverwritesUnseenTable(job) {
-			return core.Refuse(core.Conflict, "scrontab_too_old", job.Spec.User)
-		}
 	}
 	if err := d.view.CheckCost(command); err != nil { // the next check and admission expand node lists too
 		return err

@@ -144,9 +144,6 @@ func (s jobService) get(ctx context.Context, q *wire.GetJobRequest) (*wire.GetJo
 	answer := &wire.GetJobResponse{Jobs: access.visibleRecords(withPriorities(order, jobs))}
 	holder := cmp.Or(view.Job(jobs[0].PayloadID()), jobs[0]) // an array's own record may be forgotten before the others
 	if payload := view.Payload(holder.ID); payload != nil && access.owns(jobs[0]) && jobs[0].Imported() == "" {
-		if !q.GetOwnScript() {
-			payload = view.WithScrontab(holder, payload)
-		}
 		answer.Payload = wire.FromPayload(payload)
 	}
 	return answer, nil

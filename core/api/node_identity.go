@@ -10,7 +10,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
 
@@ -137,9 +136,9 @@ func (s *Server) authorizeOnNode(call string, id identity, decision error) error
 	switch {
 	case !id.limitedByNode():
 		return decision
-	case id.NodeRoot && drainsOrResumes && s.config.View().Has(feature.Failures): // setDrain checks the node's name
+	case id.NodeRoot && drainsOrResumes: // setDrain checks the node's name
 		return nil
-	case id.NodeRoot && updates && s.config.View().Has(feature.NodeNotes): // the handlers call checkOwnNode
+	case id.NodeRoot && updates: // the handlers call checkOwnNode
 		return nil
 	case call == wireconnect.AccessServiceCreateTokenProcedure && // a token would outlast the trust in the node
 		(s.config.LoginTokenLife == 0 || id.NodeTrust != cluster.LoginNode || id.NodeRoot):

@@ -15,20 +15,11 @@ import (
 // orderTimeout is how long a stale read waits for the leader's order of the queue.
 const orderTimeout = 2 * time.Second
 
-// orderer is a Forecast that knows the order in which pending jobs start; see scheduler.Scheduler.
-type orderer interface {
-	Site() cluster.Site
-	UnknownOrder(partitions ...string) (policy string)
-}
-
 // order returns the priorities that users see, and a policy that takes the jobs of these partitions, or of any, in an
 // order that it does not report.
 func (s *Server) order(view *state.View, partitions ...string) (_ *cluster.Priorities, unknown string) {
-	priorities := view.Priorities(time.Now())
-	if o, knows := s.config.Forecast.(orderer); knows {
-		return priorities.With(o.Site()), o.UnknownOrder(partitions...)
-	}
-	return priorities, ""
+	forecast := s.config.Forecast
+	return view.Priorities(time.Now()).With(forecast.Site()), forecast.UnknownOrder(partitions...)
 }
 
 // readOrdered is read for an answer with priorities. Only the leader knows those that plugins give, so even a stale read

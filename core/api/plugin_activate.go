@@ -41,7 +41,7 @@ func (s *Server) activatePlugin(ctx context.Context, command core.ActivatePlugin
 		command.Partition != core.ShadowSlot && command.Routine.Partitions == "" {
 		command.Routine.Partitions, command.Partition = command.Partition, ""
 	}
-	if warnings, err = s.prepare(ctx, command, nil); err != nil {
+	if warnings, err = s.config.Plugins.PrepareFor(ctx, command, nil); err != nil {
 		return core.Activated{}, nil, err
 	}
 	result, err := s.config.Replica.Propose(ctx, command)
@@ -49,18 +49,6 @@ func (s *Server) activatePlugin(ctx context.Context, command core.ActivatePlugin
 		return core.Activated{}, nil, err
 	}
 	return result.(core.Activated), warnings, nil
-}
-
-// specPreparer is a Plugins that can try a plugin on a specification that is not applied yet, or with nil on the cluster's.
-type specPreparer interface {
-	PrepareFor(context.Context, core.ActivatePlugin, *core.ClusterSpec) (warnings []string, err error)
-}
-
-func (s *Server) prepare(ctx context.Context, command core.ActivatePlugin, spec *core.ClusterSpec) (warnings []string, _ error) {
-	if preparer, can := s.config.Plugins.(specPreparer); can {
-		return preparer.PrepareFor(ctx, command, spec)
-	}
-	return nil, s.config.Plugins.Prepare(ctx, command)
 }
 
 // deactivate takes a plugin out of its slot.

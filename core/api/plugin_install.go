@@ -14,7 +14,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/internal/chans"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
@@ -131,9 +130,6 @@ func (s *Server) install(ctx context.Context, request installation) (_ *core.Plu
 
 // tryInstall checks a module and its signature as install does, and changes nothing.
 func (s *Server) tryInstall(ctx context.Context, module []byte, signature string) (*wire.InstallPluginResponse, error) {
-	if !s.config.View().Has(feature.PluginSources) {
-		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "spec.plugins.source")
-	}
 	plugin, err := s.config.Plugins.Inspect(ctx, module, signature)
 	if err != nil {
 		return nil, err

@@ -16,10 +16,16 @@ type Plugins interface {
 	Inspect(ctx context.Context, module []byte, signature string) (core.Plugin, error)
 	// Prepare loads and tests the plugin that a command would activate.
 	Prepare(ctx context.Context, command core.ActivatePlugin) error
+	// PrepareFor also tries a rule on jobs, under a specification or with nil under the cluster's.
+	PrepareFor(context.Context, core.ActivatePlugin, *core.ClusterSpec) (warnings []string, err error)
 	// StandsBy reports whether a local policy, which is not in the replicated state, has this name.
 	StandsBy(name string) bool
 	// Admit calls the admission rules for a job, and applies their amendments. A Denied error is a rule's rejection.
 	Admit(ctx context.Context, user string, job *core.Submission) (notes []string, err error)
+	// AdmitUpdate is Admit for a changed job. It tells the rules about the old job and the caller.
+	AdmitUpdate(ctx context.Context, update activation.Update, job *core.Submission) (notes []string, err error)
+	// ReadsGroups reports whether an admission rule reads a user's groups.
+	ReadsGroups() bool
 	// Standings returns the status of this controller's plugins.
 	Standings() []activation.Standing
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/internal/admit"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -38,7 +37,7 @@ func (s queueImportService) list(ctx context.Context, _ identity, q *wire.ListEx
 	}
 	view, size := s.server.config.View(), 0
 	answer := &wire.ListExternalJobsResponse{
-		Skipped: wire.FromIDRanges(view.SkippedIDs()), Lease: wire.FromImportLease(view.ImportLease()), Leases: view.Has(feature.ImportLeases),
+		Skipped: wire.FromIDRanges(view.SkippedIDs()), Lease: wire.FromImportLease(view.ImportLease()), Leases: true,
 	}
 	for x := range view.ExternalJobs(core.JobID(q.GetFrom())) {
 		if size > rpc.MaxMessageBytes/4 {

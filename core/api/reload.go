@@ -102,7 +102,7 @@ func (s *Server) followSlurmConf(ctx context.Context) ([]string, error) {
 	return response.Msg.GetNotes(), nil
 }
 
-// slurmConfOf asks another controller for its copy. One of an earlier release names none.
+// slurmConfOf asks another controller for its copy.
 func (s *Server) slurmConfOf(ctx context.Context, member *wire.MemberStatus) *wire.SlurmConfCopy {
 	peer, err := s.slurmConfPeer(member)
 	if err != nil {
@@ -112,7 +112,7 @@ func (s *Server) slurmConfOf(ctx context.Context, member *wire.MemberStatus) *wi
 	defer cancel()
 	response, err := peer.GetSlurmConf(ctx, connect.NewRequest(&wire.GetSlurmConfRequest{}))
 	if err != nil {
-		return &wire.SlurmConfCopy{Unreachable: unlessOlder(err) != nil}
+		return &wire.SlurmConfCopy{Unreachable: true}
 	}
 	return response.Msg
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -21,7 +20,7 @@ func recovers(c core.RestoreState) bool { return c.ClusterID != "" && !c.Rerun }
 // have ended since, and asks the archive too.
 func (s *Server) recordsSince(ctx context.Context, saved *state.View, c core.RestoreState) (later []*core.Job, _ error) {
 	view := s.config.View()
-	if s.config.Imports == nil || saved == nil || !view.Has(feature.RestoredResults) {
+	if s.config.Imports == nil || saved == nil {
 		return nil, nil
 	}
 	own := s.config.Imports.History
@@ -53,9 +52,6 @@ func (s *Server) recordsSince(ctx context.Context, saved *state.View, c core.Res
 		if err := s.config.Archive.Each(ctx, filter, add); err != nil {
 			return nil, core.Refuse(core.Conflict, "restore_archive_unavailable", err)
 		}
-	}
-	if !view.Has(feature.RebuildRecords) {
-		return later, nil
 	}
 	started, err := s.startsInArchive(ctx, saved, later)
 	return append(later, started...), err

@@ -65,6 +65,8 @@ type Agents interface {
 	ReadOutput(ctx context.Context, job *core.Job, stream wire.OutputStream, offset uint64, follow bool, each func(*wire.OutputChunk) error) error
 	// Signal sends a signal to a running job, or returns why that is not possible now.
 	Signal(job *core.Job, signal int32, scope wire.SignalScope) error
+	// CheckTimeLimitChange returns why a running job cannot get another time limit, or a note about that.
+	CheckTimeLimitChange(job *core.Job) (note string, err error)
 	PostStep(ctx context.Context, m *wire.StepMessage, uid uint32) error
 	RefuseStep(m *wire.StepMessage, uid uint32, job *core.Job)
 	FollowSteps(ctx context.Context, caller string, uid uint32, each func(*wire.StepMessage) error) error
@@ -286,7 +288,7 @@ func (s *Server) Handler() http.Handler {
 	mux := http.NewServeMux()
 	register(s, func(path string, handler http.Handler) {
 		if strings.HasPrefix(wireconnect.AgentServiceConnectProcedure, path) {
-			handler = agentService{s}.upgradable(abortable(handler))
+			handler = agentService{s}.upgradable(handler)
 		}
 		mux.Handle(path, handler)
 	}, options...)

@@ -10,7 +10,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/rollout"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -33,11 +32,8 @@ func (s settingsService) get(_ context.Context, q *wire.GetSettingsRequest) (*wi
 }
 
 func (s settingsService) publish(ctx context.Context, id identity, q *wire.PublishSettingsRequest) (*wire.PublishSettingsResponse, error) {
-	switch {
-	case s.server.config.Credentials == nil: // without it, any client could claim to be root
+	if s.server.config.Credentials == nil { // without it, any client could claim to be root
 		return nil, core.Refuse(core.Conflict, "settings_need_tls", s.server.config.Name)
-	case !s.server.config.View().Has(feature.SharedSettings):
-		return nil, core.Refuse(core.Conflict, "feature_level_too_low", "sharing settings")
 	}
 	answer := &wire.PublishSettingsResponse{Version: q.GetSeen() + 1}
 	writeOf(ctx).setReply(answer)

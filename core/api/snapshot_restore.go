@@ -11,7 +11,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/internal/chans"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
@@ -49,10 +48,8 @@ func takeSnapshot[C, A any](
 			return nil, err
 		}
 		command := core.RestoreState{Foreign: unpacked.Foreign, By: id.User, NextJob: core.JobID(header.GetNextJob())}
-		if unpacked.Foreign && s.config.View().Has(feature.Rebuilds) {
+		if unpacked.Foreign {
 			command.ClusterID, command.Rerun = unpacked.ClusterID, header.GetRerun()
-		}
-		if unpacked.Foreign && s.config.View().Has(feature.RebuildRecords) {
 			command.Earlier = unpacked.Replaces
 		}
 		later, err := s.recordsSince(ctx, unpacked.View, command)

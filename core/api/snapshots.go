@@ -9,7 +9,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
@@ -36,17 +35,10 @@ type UnpackedSnapshot struct {
 	View *state.View // the same state; nil: the restore does not consult the history
 }
 
-// Save sends a snapshot. Commands up to 0.6.0 would discard one of a newer format as corrupt, so they get the remedy instead.
-// Only Rowel's own client names its user in a header; other programs store what they get.
+// Save sends a snapshot.
 func (s snapshotService) Save(
 	ctx context.Context, request *connect.Request[wire.SaveSnapshotRequest], stream *connect.ServerStream[wire.SaveSnapshotResponse],
 ) error {
-	header := request.Header()
-	mayBeOwnClient := header.Get(rpc.UserHeader) != "" || header.Get(rpc.NodeCallerHeader) != "" // an agent drops the first
-	isOlderCommand := !request.Msg.GetAnyFormat() && mayBeOwnClient && header.Get(rpc.ForwardedHeader) == ""
-	if isOlderCommand && s.server.config.View().Has(feature.NewerSnapshots) {
-		return s.refuseOlderCommand(ctx)
-	}
 	if here, err := readStream(ctx, s.server, request.Msg.GetStale(), request, wireconnect.SnapshotServiceClient.Save, stream); !here {
 		return err
 	}
@@ -58,19 +50,6 @@ func (s snapshotService) Save(
 	defer snapshot.Close()
 	s.server.log.Info("saving a snapshot", "user", id.User, "bytes", size)
 	return sendSnapshot(stream, snapshot, size)
-}
-
-// refuseOlderCommand also records a failed backup, because a backup host's errors often have no reader.
-func (s snapshotService) refuseOlderCommand(ctx context.Context) error {
-	refusal := core.Refuse(core.Conflict, "backup_command_too_old")
-	id := callerOf(ctx)
-	id.request = nil // the audit log gets the refusal, and not this record
-	failed := &wire.RecordBackupRequest{Backup: &wire.RecordBackup{Host: id.From, Failure: refusal.Error(), Refused: true}}
-	status := backupStatusService(s)
-	if _, err := status.Record(context.WithValue(ctx, callerKey{}, id), connect.NewRequest(failed)); err != nil {
-		s.server.log.Warn("a refused backup was not recorded", "user", id.User, "error", err)
-	}
-	return refusal
 }
 
 func sendSnapshot(stream *connect.ServerStream[wire.SaveSnapshotResponse], snapshot io.Reader, size int64) error {

@@ -112,7 +112,7 @@ func (s *Server) preparePlugins(ctx context.Context, view *state.View, spec *cor
 			partition = "" // there will be one: what is tried is the same
 		}
 		for _, use := range uses {
-			if _, err := s.prepare(ctx, use.Command(partition), spec); err != nil {
+			if _, err := s.config.Plugins.PrepareFor(ctx, use.Command(partition), spec); err != nil {
 				return err
 			}
 		}

@@ -70,22 +70,13 @@ func (s stepService) list(ctx context.Context, q *wire.ListStepsRequest) (*wire.
 	return answer, err
 }
 
-// assigner is the part of StepManagers that *dispatch.Dispatch has gained since that interface was released.
-type assigner interface {
-	Assignments(ctx context.Context, jobs []*core.Job) ([]*wire.NodeAssignment, error)
-}
-
 func (s stepService) assignments(ctx context.Context, ids []core.JobID, access access) ([]*wire.NodeAssignment, error) {
-	nodes, ok := s.server.config.Steps.Managers.(assigner)
-	if !ok {
-		return nil, nil
-	}
 	release, err := s.server.limitStepQuery(callerOf(ctx))
 	if err != nil {
 		return nil, err
 	}
 	defer release()
-	return nodes.Assignments(ctx, runningJobs(s.server.config.View(), ids, access))
+	return s.server.config.Steps.Managers.Assignments(ctx, runningJobs(s.server.config.View(), ids, access))
 }
 
 // runningJobs returns the jobs among ids that hold nodes and that the caller may know of.

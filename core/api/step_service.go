@@ -13,6 +13,8 @@ import (
 type StepManagers interface {
 	LiveSteps(ctx context.Context, jobs []*core.Job, finished, batch bool) ([]core.Step, []string, error)
 	SignalStep(ctx context.Context, job *core.Job, step core.StepID, signal int32, user string) error
+	Assignments(ctx context.Context, jobs []*core.Job) ([]*wire.NodeAssignment, error)
+	UsageSeries(ctx context.Context, job *core.Job) (series []*wire.UsageSeries, unreachable []string, err error)
 }
 
 // PastSteps has finished steps. *history.History and *postgres.Archive implement it.
@@ -38,6 +40,10 @@ func (noSteps) LiveSteps(context.Context, []*core.Job, bool, bool) ([]core.Step,
 func (noSteps) SignalStep(_ context.Context, job *core.Job, _ core.StepID, _ int32, _ string) error {
 	return core.Refuse(core.NotFound, "job_has_no_steps", job.DisplayID())
 }
+
+func (noSteps) Assignments(context.Context, []*core.Job) ([]*wire.NodeAssignment, error) { return nil, nil }
+
+func (noSteps) UsageSeries(context.Context, *core.Job) ([]*wire.UsageSeries, []string, error) { return nil, nil, nil }
 
 func (noSteps) Steps(context.Context, []core.JobID, core.StepKey, int) ([]core.Step, bool, error) {
 	return nil, false, nil

@@ -59,31 +59,36 @@ func checkOwnNode(id identity, names []string) error {
 // maxTopologyEdits bounds how often the edit for a feed starts again because the specification has changed meanwhile.
 const maxTopologyEdits = 5
 
-// followTopologyFeed gives the specification's default topology the switches or blocks of a feed that is being put. So the
+// followTopologyFeed refuses an invalid topology. It gives the specification's default topology the switches or blocks of a feed that is being put. So the
 // later of the two counts. A default without any takes them from the stored feed anyway.
 func (s *Server) followTopologyFeed(ctx context.Context, put core.PutFeed, content []byte) error {
-	for attempt := 1; put.Name == part.Feed; attempt++ {
+	if put.Name != part.Feed {
+		return nil
+	}
+	next, err := topology.Parse(string(content))
+	if err != nil {
+		return err
+	}
+	if _, err := next.Resolve(); err != nil {
+		return core.Refuse(core.Invalid, "topology_feed_invalid", err.Error())
+	}
+	for attempt := 1; ; attempt++ {
 		spec, seen := s.config.View().Spec()
 		defined := spec.TopologyOf("")
 		if defined == nil || defined.IsFlat() {
-			break
-		}
-		next, err := topology.Parse(string(content))
-		if err != nil {
-			return err
+			return nil
 		}
 		next.Name, next.Default, next.RankNodes = defined.Name, true, defined.RankNodes
 		before := core.ClusterSpec{Topologies: []core.Topology{*defined}}
 		edit := before.EditTo(&core.ClusterSpec{Topologies: []core.Topology{next}})
 		if len(edit.Keys) == 0 {
-			break
+			return nil
 		}
 		_, err = s.config.Replica.Propose(ctx, core.EditSpec{SpecEdit: edit, Seen: seen, By: put.By})
 		if core.MessageOf(err).Code() != "specification_changed" || attempt == maxTopologyEdits {
 			return err
 		}
 	}
-	return nil
 }
 
 // feedsFor returns the data feeds, by name. An agent reads them for its health checks, so it gets what plugins see.

@@ -8,11 +8,6 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// seriesReader is a part of StepManagers that *dispatch.Dispatch has gained since that interface was released.
-type seriesReader interface {
-	UsageSeries(ctx context.Context, job *core.Job) (series []*wire.UsageSeries, unreachable []string, err error)
-}
-
 // usageSeries asks a job's nodes for its usage over time, which is as public as the usage of its steps.
 func (s stepService) usageSeries(ctx context.Context, id core.JobID, access access) ([]*wire.UsageSeries, []string, error) {
 	job := s.server.config.View().Job(id)
@@ -27,8 +22,7 @@ func (s stepService) usageSeries(ctx context.Context, id core.JobID, access acce
 		}
 		job = past[at]
 	}
-	nodes, ok := s.server.config.Steps.Managers.(seriesReader)
-	if err := access.checkVisible([]*core.Job{job}); err != nil || !ok || job.Imported() != "" {
+	if err := access.checkVisible([]*core.Job{job}); err != nil || job.Imported() != "" {
 		return nil, nil, err
 	}
 	release, err := s.server.limitStepQuery(callerOf(ctx))
@@ -36,5 +30,5 @@ func (s stepService) usageSeries(ctx context.Context, id core.JobID, access acce
 		return nil, nil, err
 	}
 	defer release()
-	return nodes.UsageSeries(ctx, job)
+	return s.server.config.Steps.Managers.UsageSeries(ctx, job)
 }

@@ -7,19 +7,15 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/spelling"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/internal/owner"
 	"github.com/rowelhq/rowel/core/state"
 )
 
-// userNames returns the resolver of spellings. It is nil, and changes no name, while a controller may be too old for that.
+// userNames returns the resolver of spellings.
 func (s *Server) userNames() *spelling.Names {
 	view := s.config.View()
-	if !view.Has(feature.UserSpellings) {
-		return nil
-	}
 	names := s.spellings.Load()
 	if names == nil || names.Rules != view.Rules() {
 		names = spelling.New(view.Rules(), s.config.Names, func(uid uint32) bool { return s.privileged(uid) || uid == nobodyID })

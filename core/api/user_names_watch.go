@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/chans"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/retry"
 	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
@@ -23,11 +21,6 @@ const (
 // WatchUserNames resolves the stored names that have entered without the cluster's spelling: before an upgrade, during an
 // outage, or before their account existed or was renamed. It is a leader-only task.
 func (s *Server) WatchUserNames(ctx context.Context) error {
-	for view := s.config.View(); !view.Has(feature.UserSpellings); view = s.config.View() {
-		if !chans.Await(ctx, view.Changed()) {
-			return nil
-		}
-	}
 	for pass := 0; ; pass++ {
 		watchdog.Busy(ctx)
 		if err := s.respellUsers(ctx, pass); err != nil && ctx.Err() == nil {

@@ -31,7 +31,6 @@ var (
 	_ scheduler.Observed       = observedPolicy{}
 	_ scheduler.Waiter         = unloadedPolicy{}
 	_ scheduler.FaultError     = (*plugin.Fault)(nil)
-	_ scheduler.ShareAgents    = (*dispatch.Dispatch)(nil)
 	_ scheduler.AvoidingAgents = (*dispatch.Dispatch)(nil)
 	_ scheduler.JobValues      = (*health.Monitor)(nil)
 	_ scheduler.NodeValues     = (*health.Monitor)(nil)

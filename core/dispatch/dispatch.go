@@ -158,17 +158,6 @@ func (d *Dispatch) Connected(node *core.Node) bool {
 	return s != nil && s.agent == node.Agent && !s.isClosed() && !s.spool.mayEndPendingJob(d.view)
 }
 
-// TakeUnequalShares reports whether all connected agents can tell a job that its nodes have unequal numbers of tasks.
-func (d *Dispatch) TakeUnequalShares() bool {
-	t := d.current()
-	if t == nil {
-		return true
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return len(t.evenOnly) == 0
-}
-
 // LeadingSince returns when Run began, or the zero time if it is not running.
 func (d *Dispatch) LeadingSince() time.Time {
 	if t := d.current(); t != nil {

@@ -4,7 +4,6 @@ import (
 	"sync"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -48,7 +47,7 @@ func (s *session) takeExits(messages []*wire.JobReport, statuses []*wire.JobExit
 // queueExit makes a job COMPLETING. The final report also does, so this one may be lost.
 func (s *session) queueExit(view *state.View, report core.JobReport) {
 	job := view.Job(report.Job)
-	current := view.Has(feature.Completing) && !s.isLate(job, report) && job.State != core.JobCompleting
+	current := !s.isLate(job, report) && job.State != core.JobCompleting
 	if current || s.hasLateResult(view, report) {
 		report.Completing = true
 		s.term.reports.add(queuedReport{report: report})
@@ -58,7 +57,7 @@ func (s *session) queueExit(view *state.View, report core.JobReport) {
 // holdForOtherNodes reports whether the end of a job must wait for its other nodes, and asks those for their answer.
 func (s *session) holdForOtherNodes(view *state.View, report core.JobReport) bool {
 	job, e := view.Job(report.Job), &s.term.endings
-	if len(job.Placements) < 2 || !view.Has(feature.Completing) {
+	if len(job.Placements) < 2 {
 		return false
 	}
 	e.mu.Lock()

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/state"
 )
@@ -22,7 +21,7 @@ type slowEnd struct {
 
 // watchEnd starts the time after which the slowest node of a job no longer holds the others.
 func (t *leaderTerm) watchEnd(view *state.View, job *core.Job) {
-	if job.State != core.JobCompleting || len(job.Placements) < 2 || !view.Has(feature.EarlyRelease) {
+	if job.State != core.JobCompleting || len(job.Placements) < 2 {
 		return
 	}
 	e := &t.endings

@@ -6,14 +6,13 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
 // takeFailing queues the failed tasks of running jobs, if an automation gives verdicts.
 func (s *session) takeFailing(attempts []*wire.FailingAttempt) {
 	view := s.term.view()
-	if len(attempts) == 0 || !view.Has(feature.Verdicts) || len(view.Blamers()) == 0 {
+	if len(attempts) == 0 || len(view.Blamers()) == 0 {
 		return
 	}
 	for _, failing := range attempts {

@@ -89,9 +89,6 @@ func (s *session) register(ctx context.Context, hello *wire.AgentHello, next fun
 	if _, err := s.term.proposer.Propose(register, registration); err != nil {
 		return core.Errorf(core.KindOf(err), "register node %s: %w", s.node, err)
 	}
-	if node := s.term.view().Node(s.node); node != nil {
-		s.undivided = node.Capacity.Shards != registration.Capacity.Shards
-	}
 	s.term.refusedNodes.forget(s.node)
 	s.term.successorsNodes.forget(s.node)
 	s.term.steps.nodes.announce(registration, hello.GetSteps())
@@ -118,7 +115,6 @@ func (s *session) readCapabilities(hello *wire.AgentHello) {
 	s.readsForOthers = hello.GetReadsForOthers()
 	s.looksUpUsers = hello.GetLooksUpUsers()
 	s.discovers = hello.GetDiscovers()
-	s.evenOnly = !hello.GetUnequalShares()
 	s.hooksAtAllocation = hello.GetHooksAtAllocation()
 	s.takesSlurmSettings = hello.GetSlurmSettings()
 	s.hasEpilog = hello.GetEpilog()

@@ -39,7 +39,6 @@ type leaderTerm struct {
 
 	mu         sync.Mutex
 	sessions   map[string]*session // guarded by mu; by node
-	evenOnly   map[string]bool     // guarded by mu; the nodes of sessions whose agent is too old for unequal shares
 	duplicates map[string]string   // guarded by mu; for each node admitted so far, the last agent refused as its duplicate
 
 	timeLimits sync.Map // the *wire.TimeLimitSupport of each node's last hello, by name
@@ -69,7 +68,6 @@ func newLeaderTerm(d *Dispatch, done <-chan struct{}) *leaderTerm {
 		users:      users{names: d.config.Names},
 		avoided:    avoid.Table{Lease: obstacleHeartbeats * d.config.Heartbeat},
 		began:      time.Now(),
-		evenOnly:   make(map[string]bool),
 		duplicates: make(map[string]string),
 	}
 	t.avoided.Ask = t.askAboutUser
@@ -96,10 +94,6 @@ func (t *leaderTerm) addSession(s *session) error {
 			s.node, old.address, old.idleTime().Round(time.Millisecond))
 	}
 	t.sessions[s.node] = s
-	delete(t.evenOnly, s.node)
-	if s.evenOnly {
-		t.evenOnly[s.node] = true
-	}
 	if _, seen := t.duplicates[s.node]; !seen {
 		t.duplicates[s.node] = ""
 	}
@@ -115,7 +109,6 @@ func (t *leaderTerm) removeSession(s *session) {
 	defer t.mu.Unlock()
 	if t.sessions[s.node] == s {
 		delete(t.sessions, s.node)
-		delete(t.evenOnly, s.node)
 	}
 }
 

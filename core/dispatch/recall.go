@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -38,13 +37,11 @@ func (s *session) recall(ctx context.Context, hello *wire.AgentHello, next func(
 	for _, result := range answer.GetRecalled().GetResults() {
 		r.addResult(result)
 	}
-	if r.view.Has(feature.RebuildRecords) {
-		r.addStops(answer.GetRecalled())
-		r.addUnfinished(answer.GetRecalled(), r.withoutUndecided(hello.GetRunning()))
-		r.addSuspensions(answer.GetRecalled().GetSuspensions(), hello.GetRunning())
-		if err := r.raiseTimeLimits(ctx, answer.GetRecalled().GetTimeLimits()); err != nil {
-			return err
-		}
+	r.addStops(answer.GetRecalled())
+	r.addUnfinished(answer.GetRecalled(), r.withoutUndecided(hello.GetRunning()))
+	r.addSuspensions(answer.GetRecalled().GetSuspensions(), hello.GetRunning())
+	if err := r.raiseTimeLimits(ctx, answer.GetRecalled().GetTimeLimits()); err != nil {
+		return err
 	}
 	if err := r.store(ctx); err != nil {
 		return err
@@ -83,7 +80,7 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 	report.EndedAt, report.Drain, report.FaultyNode = r.clock.convert(report.EndedAt), "", ""
 	launch, saved := r.laterLaunch(result.GetJob()), r.running(report.Job, report.Attempt)
 	report = r.interpretKept(cmp.Or(launch, saved), r.blameReboot(report), result.GetCancellation())
-	wasInterrupted := isInterrupted(report) && r.view.Has(feature.RebuildRecords) && !r.hasLostOnlyCancelledTasks(saved)
+	wasInterrupted := isInterrupted(report) && !r.hasLostOnlyCancelledTasks(saved)
 	report.Interrupted = false
 	isTooLate := r.hasEndedUnseen(launch, report, result) && mayBeCutShort(r.view, launch, report)
 	if isTooLate || (wasInterrupted && launch != nil) {
@@ -124,7 +121,6 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 		r.addLateResult(report, result.GetSuspension())
 	case isOwn && launch.BatchHost() == r.node:
 		r.addFinished(launch, report, result)
-	case !r.view.Has(feature.RebuildRecords):
 	case isForOthers && r.startsOnce(launch):
 		r.addFinished(launch, report, result)
 	case !wasOrdered || launch.BatchHost() != r.node:
@@ -138,9 +134,7 @@ func (r *recollection) addResult(result *wire.KeptResult) {
 
 // addFinished records an attempt that began after the save. The other components of a heterogeneous job share its end.
 func (r *recollection) addFinished(launch *core.Job, report core.JobReport, result *wire.KeptResult) {
-	if r.view.Has(feature.RebuildRecords) {
-		launch.SetPause(core.Pause{Earlier: suspendedUntil(result.GetSuspension(), report.EndedAt)})
-	}
+	launch.SetPause(core.Pause{Earlier: suspendedUntil(result.GetSuspension(), report.EndedAt)})
 	r.noteFailure(launch, report)
 	r.add(withResult(launch, report))
 	for _, component := range componentsIn(result.GetComponents(), launch) {

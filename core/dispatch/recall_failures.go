@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -27,7 +26,7 @@ func (r *recollection) interpretKept(job *core.Job, report core.JobReport, order
 	if isOvertaken && isOwnResult(report) { // it has exited before the order could kill it
 		report.State = core.JobCancelled
 	}
-	if !r.hasScript(job) || order.GetCancelledBy() != "" || !r.view.Has(feature.RebuildRecords) {
+	if !r.hasScript(job) || order.GetCancelledBy() != "" {
 		return withFailedNode(report, "", "")
 	}
 	wasStopped := report.State == core.JobCancelled

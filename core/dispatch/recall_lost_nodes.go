@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -104,7 +103,7 @@ func (r *recollection) hasEndedUnseen(job *core.Job, report core.JobReport, resu
 // the outage. order has stopped the script, and may be nil.
 func (r *recollection) isFinal(report core.JobReport, order *wire.Terminate) bool {
 	mayFollowLoss := report.State != core.JobCompleted && order.GetCancelledBy() == "" && r.isUnacknowledged(report)
-	if mayFollowLoss || report.State == core.JobNodeFail || !r.view.Has(feature.RebuildRecords) {
+	if mayFollowLoss || report.State == core.JobNodeFail {
 		return false
 	}
 	if r.running(report.Job, report.Attempt) != nil {
@@ -122,7 +121,7 @@ func (r *recollection) blameLostNode(job *core.Job, report core.JobReport, resul
 	hasFailed := isOwnResult(report) && report.State != core.JobCompleted
 	isUnconfirmed := report.Failure != nil && report.Failure.Cause == core.CauseUnconfirmedShutdown
 	mayBeForNode := (hasFailed || isUnconfirmed) && r.hasEndedUnseen(job, report, result)
-	if !mayBeForNode || !r.view.Has(feature.RebuildRecords) {
+	if !mayBeForNode {
 		return report, true
 	}
 	lost, absent := r.findLostNode(r.componentsThatNeedNodes(job, result))
@@ -180,7 +179,7 @@ func (r *recollection) isAbsent(name string) bool {
 
 // mayBeCancelled reports whether another node may still bring the cancellation of a saved attempt, which may be nil.
 func (r *recollection) mayBeCancelled(saved *core.Job, report core.JobReport, result *wire.KeptResult) bool {
-	if !isUnstopped(saved) || !r.hasEndedUnseen(saved, report, result) || !r.view.Has(feature.RebuildRecords) {
+	if !isUnstopped(saved) || !r.hasEndedUnseen(saved, report, result) {
 		return false
 	}
 	hasAbsentNode := func(component *core.Job) bool {

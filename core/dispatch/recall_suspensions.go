@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -35,9 +34,7 @@ func (r *recollection) addLastSuspension(job *core.Job, order *wire.SuspendJob, 
 
 // addLateResult takes in the result of an attempt that was presumed lost, with its last order, if any.
 func (r *recollection) addLateResult(report core.JobReport, order *wire.SuspendJob) {
-	if r.view.Has(feature.RebuildRecords) {
-		report.Suspended = suspendedUntil(order, report.EndedAt)
-	}
+	report.Suspended = suspendedUntil(order, report.EndedAt)
 	r.reports = append(r.reports, report)
 }
 
@@ -51,9 +48,7 @@ func isNewer(order *wire.SuspendJob, job *core.Job) bool {
 // setSuspended corrects for how long a saved attempt was suspended. One that is suspended now runs on, because the state
 // lacks the reason: the job that had preempted it may be lost.
 func (r *recollection) setSuspended(job *core.Job, total time.Duration) {
-	if r.view.Has(feature.RebuildRecords) {
-		r.suspensions = append(r.suspensions, core.RecalledSuspension{Job: job.ID, Attempt: job.Attempt, Total: total})
-	}
+	r.suspensions = append(r.suspensions, core.RecalledSuspension{Job: job.ID, Attempt: job.Attempt, Total: total})
 }
 
 // suspendedUntil returns for how long an attempt had been suspended by a time, given its last order, which may be nil.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/internal/watchdog"
 	"github.com/rowelhq/rowel/core/state"
@@ -263,7 +262,7 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 
 // tellSecondNode lets another node show a rebuilt cluster that a job has started, if that must not happen twice.
 func (r *router) tellSecondNode(view *state.View, job *core.Job) {
-	if !job.Spec.NoRequeue || len(job.Placements) < 2 || !view.Has(feature.RebuildRecords) {
+	if !job.Spec.NoRequeue || len(job.Placements) < 2 {
 		return
 	}
 	if s := r.joined[job.Placements[1].Node]; s != nil {

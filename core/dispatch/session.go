@@ -14,7 +14,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/chans"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -57,14 +56,11 @@ type session struct {
 	removed      bool   // the node was missing at the last tick; only serve's goroutine
 	sentSettings string // the ID of the shared settings that the agent has, or was sent; only serve's goroutine
 
-	undivided bool // the feature level was too low to register the node's shards; only serve's goroutine
-
 	hasEpilog, confirmsEnds, hooksAtAllocation, takesSlurmSettings, discovers, readsForOthers, looksUpUsers bool // set before addSession
 
 	slurm *wire.SlurmSettings // last sent to the agent; only the router
 
 	settings       *wire.AgentSettings // from the hello; nil: an older agent
-	evenOnly       bool                // the agent is too old for unequal shares; set before addSession
 	setsTimeLimits bool                // the agent obeys SetTimeLimit; set before the router gets the session
 }
 
@@ -243,9 +239,6 @@ func (s *session) handle(message *wire.AgentMessage) error {
 		}
 		if kind.Heartbeat.GetAskTime() {
 			s.push(leaderTime(kind.Heartbeat))
-		}
-		if s.undivided && s.term.view().Has(feature.Shards) {
-			return core.Errorf(core.Unavailable, "the cluster now supports shards: node %s must register again", s.node)
 		}
 		return nil
 	case *wire.AgentMessage_Outcome:

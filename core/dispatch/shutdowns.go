@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -49,11 +48,9 @@ func (s *session) blameShutdown(view *state.View, job *core.Job, report core.Job
 	return believeSrun(view, job, report)
 }
 
-// believeSrun makes a node failure of a job whose srun has heard of a shutdown. That is the user's process, so its word
-// must not waive a bill.
+// believeSrun makes a node failure of a job whose srun has heard of a shutdown.
 func believeSrun(view *state.View, job *core.Job, report core.JobReport) core.JobReport {
-	wouldWaive := !view.Has(feature.ReportedLosses) && !*view.Rules().JobRules(job.Spec.Partition).BillNodeFailures
-	if !hasHeardOfShutdown(report) || wouldWaive {
+	if !hasHeardOfShutdown(report) {
 		return withFailedNode(report, "", "")
 	}
 	node := ""

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -65,7 +64,7 @@ func (l *spoolListing) mayEndPendingJob(view func() *state.View) bool {
 func (s *session) noteReboot(hello *wire.AgentHello) (spooled []core.JobAttempt) {
 	view := s.term.view()
 	node := view.Node(s.node)
-	if !view.Has(feature.Results) || !sameSpool(node, hello.GetNode()) || node.BootID == hello.GetNode().GetBootId() {
+	if !sameSpool(node, hello.GetNode()) || node.BootID == hello.GetNode().GetBootId() {
 		return nil
 	}
 	s.spool.beforeReboot = map[attempt]bool{}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -104,13 +103,10 @@ func stepsAck(ranges ...*wire.StepRange) *wire.ControllerMessage {
 	return &wire.ControllerMessage{Kind: &wire.ControllerMessage_Ack{Ack: &wire.ReportsAck{Steps: ranges}}}
 }
 
-// takeSteps queues the finished steps that an agent reports. Below the feature level of steps they stay in its spool.
+// takeSteps queues the finished steps that an agent reports.
 // Steps of a job that the state has forgotten, or whose first node is another, are acknowledged and discarded.
 func (s *session) takeSteps(reports []*wire.StepReport) {
 	view := s.term.view()
-	if !view.Has(feature.Steps) {
-		return
-	}
 	for _, m := range reports {
 		report := stepReport{from: s, acked: m.GetRange()}
 		job := findAttempt(view, attempt{core.JobID(m.GetRange().GetJob()), m.GetRange().GetAttempt()})

@@ -9,7 +9,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/chans"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -43,7 +42,7 @@ func (m *Monitor) notice(view *state.View, node *core.Node, reports []core.Check
 func judgeWord(view *state.View, node *core.Node, check *core.Activation, r core.CheckReport) (core.Judgement, bool) {
 	j, routine := core.Judgement{Node: node.Name, Check: r.Check}, check.Routine.WithDefaults()
 	objection, onlyWarns := node.Objection(r.Check), node.OnProbation(check)
-	objects, closed := objection != nil, r.Closed && view.Has(feature.Verdicts)
+	objects, closed := objection != nil, r.Closed
 	isNews := !objects || objection.Closed != closed
 	switch {
 	case r.Verdict == core.VerdictUnfit && isNews && r.InARow >= routine.FailAfter && !onlyWarns:

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/scheduler/internal/commit"
@@ -151,14 +150,10 @@ func (s *Scheduler) assign(view *state.View) (assignments []assignment, release 
 
 // scopeOf returns the subject of an assignment's cycle.
 func (s *Scheduler) scopeOf(a assignment, view *state.View, now time.Time) eligible.Scope {
-	scope := eligible.Scope{
-		Source: a.sourceOf(view), Now: s.clusterTime(view, now), Partitions: a.partitions, RoundUp: !view.Has(feature.Shares),
-		OnlyEmpty: !view.Has(feature.StartsBesideSuspended),
+	return eligible.Scope{
+		Source: a.sourceOf(view), Now: s.clusterTime(view, now), Partitions: a.partitions, Splits: a.splits,
 		Schedules: a.schedules, SeesAlternatives: a.alternatives, Topology: topology.Of(view),
 	}
-	agents, known := s.absent.agents.(ShareAgents)
-	scope.Splits = !scope.RoundUp && a.splits && (!known || agents.TakeUnequalShares())
-	return scope
 }
 
 // clusterTime returns the time at which Apply would validate a plan. It is later than now while this controller's clock

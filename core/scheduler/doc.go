@@ -22,7 +22,7 @@
 // the nodes that their own policies accept (probe.go).
 //
 // Some methods of the caller's types are optional: see InputReader, Waiter, Observed, Prober, FaultError,
-// ShareAgents, AvoidingAgents, NodeValues and JobValues. Assert them at compile time, because scheduling changes
+// AvoidingAgents, NodeValues and JobValues. Assert them at compile time, because scheduling changes
 // silently without them.
 //
 // The loop runs only on the leader and is level-triggered: work left undone by a leader change or a timeout

@@ -65,7 +65,7 @@ type Policies interface {
 	Changed() <-chan struct{}
 }
 
-// Agents knows the leader's connections to agents. It may also be a ShareAgents.
+// Agents knows the leader's connections to agents.
 type Agents interface {
 	// Connected reports whether the agent that registered the node is connected. It must not block.
 	Connected(node *core.Node) bool
@@ -75,12 +75,6 @@ type Agents interface {
 type Pauses interface {
 	// Paused must not block. Only the goroutine in Run or Cycle calls it.
 	Paused(*state.View) map[string]bool
-}
-
-// ShareAgents is an Agents that knows whether the agents can run jobs with unequal shares. Others always can.
-type ShareAgents interface {
-	// TakeUnequalShares reports whether all can. Otherwise jobs get even shares.
-	TakeUnequalShares() bool
 }
 
 // Loads knows the load of nodes, which changes too often to be replicated.

@@ -137,22 +137,8 @@ func TestPolicyWithoutTheInputGivesEvenShares(t *testing.T) {
 	same(t, "shares", c.sharesOf(odd), " n1=5 n2=4")
 }
 
-type oldAgents struct{ agents }
 
-func (oldAgents) TakeUnequalShares() bool { return false }
 
-func TestSharesAreEvenUntilTheClusterIsUpgraded(t *testing.T) {
-	c := newCluster(t, size(8, 0), size(4, 0))
-	id, policy := c.submit(1, tasks(12, 0)), sharingPolicy(backfill.Options{})
-	c.runCycles(c.scheduler(scheduler.Config{Agents: oldAgents{func(*core.Node) bool { return true }}}, policy, policy))
-	c.wants(id, core.JobPending)
-
-	c.store.Reach(4)
-	odd := c.submit(1, tasks(7, 2))
-	c.runCycles(c.sharing(backfill.Options{}))
-	c.wants(id, core.JobPending)
-	same(t, "shares at level 4", c.sharesOf(odd), " n1=4 n2=4")
-}
 
 func TestLimitsCountWhatAJobRequests(t *testing.T) {
 	c := newCluster(t, size(4, 0), size(4, 0))

@@ -35,6 +35,8 @@ func (r *fakeRoom) Changed() <-chan struct{} {
 	return r.changed
 }
 
+func (r *fakeRoom) Data(*plugin.Plugin) *abi.Data { return abi.NewData(abi.State{}) }
+
 func (r *fakeRoom) replace(policy *plugin.Plugin, index uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

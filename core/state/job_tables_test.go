@@ -253,21 +253,3 @@ func cronActivation() core.ActivatePlugin {
 	return c
 }
 
-func TestOlderScrontabOverwritesOnlyATableThatItHasSeen(t *testing.T) {
-	older := &core.Submission{Spec: job(), Payload: core.Payload{Script: []byte("#!/bin/sh\n\n#scrontab eA==\n")}}
-	older.Spec.Terms = &core.Terms{Hints: []string{"scrontab=@daily", "scrontab-line=1"}}
-	for _, removed := range []bool{false, true} {
-		r := cronSite(t, wire.FeatureLevel)
-		want(t, "without a table", r.View().OverwritesUnseenTable(older), false)
-		r.accepted(table("one"))
-		want(t, "with an enabled entry", r.View().OverwritesUnseenTable(older), false)
-		entry := whole(r.View().NextJob() - 1)
-		if removed {
-			last := core.UpdateJobs{JobSelection: core.JobSelection{Refs: []core.JobRef{entry}}, Changes: core.JobChanges{Requeue: new(false)}, By: "ann"}
-			want(t, "errors", r.apply(last)[0].(core.Controlled).Errors, []error{nil})
-		}
-		want(t, "error", r.cancel(entry), nil)
-		want(t, "without one", r.View().OverwritesUnseenTable(older), !removed)
-		want(t, "another job", r.View().OverwritesUnseenTable(&core.Submission{Spec: job()}), false)
-	}
-}

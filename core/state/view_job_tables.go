@@ -6,7 +6,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/state/internal/db"
-	"github.com/rowelhq/rowel/core/state/internal/jobtables"
 )
 
 // JobTable returns a user's table for an automation, or nil.
@@ -33,20 +32,4 @@ func (v *View) InactiveJobTables() (inactive []InactiveTables) {
 		inactive = append(inactive, InactiveTables{Automation: name, Users: users[name]})
 	}
 	return inactive
-}
-
-// WithScrontab returns a job's payload as the scrontab command of 0.5.0 reads it: an entry's script ends with its table.
-func (v *View) WithScrontab(job *core.Job, payload *core.Payload) *core.Payload {
-	return jobtables.WithText(v.JobTable(job.Spec.User, jobtables.Scrontab), job.ID, payload)
-}
-
-// OverwritesUnseenTable reports whether a job is from the scrontab command of 0.5.0, and would replace a table that this
-// command cannot read: it finds a table only through the job of an enabled entry. A table that it has removed is no loss.
-func (v *View) OverwritesUnseenTable(job *core.Submission) bool {
-	if !jobtables.IsFromOlderCommand(job) {
-		return false
-	}
-	table := v.JobTable(job.Spec.User, jobtables.Scrontab)
-	wasSeen := func(e core.TableEntry) bool { return e.Withdrawn || (!e.Disabled && v.Job(e.Job) != nil) }
-	return table != nil && !slices.ContainsFunc(table.Entries, wasSeen)
 }

@@ -15,105 +15,105 @@ import (
 func policyOf(procedure string) policy {
 	switch procedure {
 	case wireconnect.AccessServiceCreateTokenProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.AccessServiceRevokeTokenProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.AccessServiceEnrolProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.DataServicePutFeedProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.DataServiceRemoveFeedProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.DataServiceClearStateProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.CertificateServiceRevokeProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.SettingsServicePublishProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.SpecServiceReplaceProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.SpecEditServiceEditProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.SpecEditServiceReloadProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.SpecEditServiceResetUsageProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.MemberServiceAddProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.MemberServicePromoteProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.MemberServiceDemoteProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.MemberServiceRemoveProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.MemberServiceTransferProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.JobServiceSubmitProcedure:
-		return policy{write: true, keyed: false, repeatable: true}
+		return policy{write: true, keyed: false}
 	case wireconnect.JobServiceSubmitEachProcedure:
-		return policy{write: true, keyed: false, repeatable: true}
+		return policy{write: true, keyed: false}
 	case wireconnect.JobServiceCancelProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.JobServiceHoldProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.JobServiceReleaseProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.JobServiceRequeueProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.JobServiceUpdateProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.JobServiceSuspendProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.JobServiceResumeProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.JobServiceSignalProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.NodeServiceDrainProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.NodeServiceResumeProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.NodeAdminServiceRemoveProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.NodePowerServiceRebootProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.AutomationServicePowerProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.AutomationServiceControlRunsProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.StatisticsServiceResetProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.JobTableServicePutProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.NodeDetailServiceUpdateProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.PluginServiceInstallProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.PluginServiceActivateProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.PluginServiceDeactivateProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.PluginServiceRollbackProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.PluginServiceRemoveProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.PluginServiceResetProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	case wireconnect.QueueImportServiceMoveProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.SnapshotServiceRestoreProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.BackupStatusServiceRecordProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.ArchiveServiceTakeOverProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.StepServiceSignalProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.LiveJobServiceNotifyProcedure:
-		return policy{write: true, keyed: true, repeatable: false}
+		return policy{write: true, keyed: true}
 	case wireconnect.LiveJobServiceSetStepTimeLimitProcedure:
-		return policy{write: true, keyed: true, repeatable: true}
+		return policy{write: true, keyed: true}
 	}
-	return policy{repeatable: true}
+	return policy{}
 }
 
 func callAccessCreateToken(ctx context.Context, c *Client, request *wire.CreateTokenRequest) (response *wire.CreateTokenResponse, err error) {

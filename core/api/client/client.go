@@ -1,7 +1,6 @@
 package client
 
 import (
-	"context"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -32,7 +31,6 @@ func (c *Client) Remote() bool {
 type endpoint struct {
 	*rpc.LazyConn
 	batcher *rpc.Batcher
-	once    *endpoint // without fast failover, for requests that cannot be repeated; nil if this one has none either
 }
 
 func newEndpoint(address string, o rpc.Options) (*endpoint, error) {
@@ -46,16 +44,6 @@ func newEndpoint(address string, o rpc.Options) (*endpoint, error) {
 		e.once, err = newEndpoint(address, o)
 	}
 	return e, err
-}
-
-// try makes one attempt of a call. Abandoning a request that cannot be repeated only makes its outcome unknown, so it
-// waits longer for a silent controller. Its connection is not kept, or the next such request could go to a dead one.
-func (e *endpoint) try(ctx context.Context, idempotent bool, do attemptFunc) (used *endpoint, err error) {
-	if !idempotent && e.once != nil {
-		e = e.once
-		defer e.Close()
-	}
-	return e, do(ctx, e)
 }
 
 // opaqueEndpoint is an *endpoint. No field or method of Client may name that type: the compiler would instantiate

@@ -13,11 +13,11 @@ import (
 
 // WithDelegatedToken is for a server that passes on the API token or ID token of its own caller. The token alone
 // authenticates each request, also on a Unix socket. TCP addresses require [WithTLS], unless the token is
-// from a cluster without TLS. Controllers up to 0.2.0 refuse the requests.
+// from a cluster without TLS.
 func WithDelegatedToken(token string) Option { return WithDelegatedTokenFor(token, "") }
 
 // WithDelegatedTokenFor is [WithDelegatedToken] for a request that acts as another user, with that user's role. Only an
-// API token of root or of the controllers' user may. Controllers up to 0.3.0 refuse the requests.
+// API token of root or of the controllers' user may.
 func WithDelegatedTokenFor(token, user string) Option {
 	pin, _ := TokenPin(token)
 	return func(o *rpc.Options) {

@@ -30,8 +30,8 @@ type HistoryFilter struct {
 	Attempts bool // include earlier attempts of requeued jobs
 	Archive  bool // read the PostgreSQL archive
 
-	SubmittedBefore time.Time // an older controller ignores it
-	Complete        bool      // Limit applies only to the jobs in the state, unless the controller is older
+	SubmittedBefore time.Time
+	Complete        bool // Limit applies only to the jobs in the state
 }
 
 // History returns finished and unfinished jobs, newest first, and whether the limit truncated the list.

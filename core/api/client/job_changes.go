@@ -6,7 +6,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// LastChange describes the present state of the job list. It is zero if a controller is too old to tell.
+// LastChange describes the present state of the job list.
 type LastChange struct {
 	// A list that was read after the call that returned Cursor is current while Cursor is at least UnchangedSince.
 	// Both are Unix seconds on the leader's clock.
@@ -19,5 +19,5 @@ type LastChange struct {
 // LastChange asks the leader when the job list last changed, without reading the jobs.
 func (c *Client) LastChange(ctx context.Context) (change LastChange, err error) {
 	m, err := callJobChangeLastChange(ctx, c, &wire.LastChangeRequest{})
-	return LastChange{m.GetUnchangedSince(), m.GetCursor(), m.GetEdition(), m.GetViewer()}, ifUnimplemented(err, nil)
+	return LastChange{m.GetUnchangedSince(), m.GetCursor(), m.GetEdition(), m.GetViewer()}, err
 }

@@ -11,7 +11,7 @@ import (
 func (c *Client) JobTable(ctx context.Context, user, automation string) (*core.JobTable, error) {
 	response, err := callJobTableGet(ctx, c, &wire.GetJobTableRequest{User: user, Automation: automation})
 	if response.GetTable() == nil {
-		return nil, needsJobTables(err)
+		return nil, err
 	}
 	table := &core.JobTable{User: user, Automation: automation, Text: response.GetTable().GetText()}
 	for _, entry := range response.GetTable().GetEntries() {
@@ -37,9 +37,5 @@ func (c *Client) putJobTable(ctx context.Context, table *core.JobTable, testOnly
 	response, err := callJobTablePut(ctx, c, &wire.PutJobTableRequest{
 		Table: wire.FromJobTable(table), Options: givenOptions(table.Submissions()...), TestOnly: testOnly,
 	})
-	return response.GetNotes(), needsJobTables(err)
-}
-
-func needsJobTables(err error) error {
-	return ifUnimplemented(err, core.Refuse(core.Conflict, "feature_level_too_low", "job tables"))
+	return response.GetNotes(), err
 }

@@ -30,7 +30,7 @@ func (c *Client) NodesByName(ctx context.Context, names []string) (map[string]*c
 	return found, err
 }
 
-// MostCPUs returns the CPUs of each partition's largest node. It is empty if the controller is older than the client.
+// MostCPUs returns the CPUs of each partition's largest node.
 func (c *Client) MostCPUs(ctx context.Context) (most map[string]uint32, err error) {
 	response, err := callNodeList(ctx, c, &wire.ListNodesRequest{MostCpus: true, WithoutCertificates: true, Stale: true})
 	return response.GetMostCpus(), err
@@ -162,7 +162,7 @@ func (c *Client) Outages(ctx context.Context) (outages []core.Outage, err error)
 }
 
 // CheckResults returns the last result of an active health check on each connected node in its scope. A node that has
-// none yet has the zero value. An older cluster returns no node.
+// none yet has the zero value.
 func (c *Client) CheckResults(ctx context.Context, check string) (map[string]core.CheckReport, error) {
 	response, err := callNodeList(ctx, c, &wire.ListNodesRequest{Check: check, WithoutCertificates: true})
 	results := map[string]core.CheckReport{}

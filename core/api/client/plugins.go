@@ -23,7 +23,7 @@ func (c *Client) InstallPlugin(ctx context.Context, module []byte, sha256, signa
 }
 
 // InstallPluginRevision is InstallPlugin, except that a module whose version another has is installed as
-// core.Plugin.AsRevision. A leader of 0.6.0 refuses such a module.
+// core.Plugin.AsRevision.
 func (c *Client) InstallPluginRevision(ctx context.Context, module []byte, signature string, progress func(int)) (*core.Plugin, error) {
 	plugin, _, err := c.sendPlugin(ctx, &wire.InstallPluginHeader{Signature: signature, Revise: true}, module, progress)
 	return plugin, err

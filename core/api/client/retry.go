@@ -36,21 +36,19 @@ const (
 // attemptFunc sends a request to one controller.
 type attemptFunc func(context.Context, *endpoint) error
 
-// policy says when a request may be sent again after an unknown outcome.
+// policy says how a request is sent again. That is always safe: a write has an idempotency key.
 type policy struct {
-	write      bool
-	keyed      bool   // it gets an idempotency key
-	repeatable bool   // a repeat is harmless without key
-	key        string // idempotency key; empty: none, or the cluster is too old for it
+	write bool
+	keyed bool   // it gets a key here; a submission has one in its message
+	key   string // idempotency key; empty: none
 }
 
 // call sends a read that has no function in calls.gen.go, such as a stream.
 func call(ctx context.Context, c *Client, do attemptFunc) error {
-	return send(ctx, c, policy{repeatable: true}, do)
+	return send(ctx, c, policy{}, do)
 }
 
-// attemptCall sends a request with the policy that its call declares. A cluster below feature level 6 gets a write
-// without its key, and then again after an unknown outcome only if it is repeatable.
+// attemptCall sends a request with the policy that its call declares.
 func attemptCall(ctx context.Context, c *Client, procedure string, do attemptFunc) error {
 	p := policyOf(procedure)
 	if p.keyed {
@@ -65,27 +63,8 @@ func attemptCall(ctx context.Context, c *Client, procedure string, do attemptFun
 // chosenKey has the idempotency key of a write in a context, in place of a random one.
 type chosenKey struct{}
 
-// unimplementedError is the answer of a controller that is too old for a call.
-type unimplementedError struct{ error }
-
-func (e unimplementedError) Unwrap() error { return e.error }
-
-// unimplemented adds the remedy to that answer, which has only an HTTP status.
-func unimplemented(answer error) error {
-	const text = "not all controllers support this request yet (%w): upgrade all controllers, or check the address"
-	return unimplementedError{fmt.Errorf(text, answer)}
-}
-
-// ifUnimplemented returns instead if err is that answer, and else err.
-func ifUnimplemented(err, instead error) error {
-	if errors.As(err, new(unimplementedError)) {
-		return instead
-	}
-	return err
-}
-
 // send runs do on the current controller. It fails over to the next ones while the error says that the request was
-// not applied or, if the policy allows a repeat, that the outcome is unknown.
+// not applied, or that the outcome is unknown.
 func send(ctx context.Context, c *Client, p policy, do attemptFunc) error {
 	if c.useFallback.Load() {
 		return send(ctx, c.fallback, p, do)
@@ -100,21 +79,13 @@ func send(ctx context.Context, c *Client, p policy, do attemptFunc) error {
 	tlsOnly := ""         // an address that closed a plaintext connection because it requires TLS
 	for attempt := 1; ; attempt++ {
 		at := c.current.Load() % uint32(len(c.endpoints))
-		keyed := rpc.WithKey(ctx, p.key)
-		used, err := c.endpoints[at].(*endpoint).try(keyed, p.repeatable, do)
+		used := c.endpoints[at].(*endpoint)
+		err := do(rpc.WithKey(ctx, p.key), used)
 		if err == nil {
 			return nil
 		}
 		if ctx.Err() != nil {
 			return core.Errorf(core.Unknown, "interrupted while waiting for the controller: %w", context.Cause(ctx))
-		}
-		if rpc.IsKeyUnsupported(keyed, err) {
-			if maybeApplied && !p.repeatable {
-				return c.finalError(err, false, true)
-			}
-			p.key = ""
-			attempt--
-			continue
 		}
 		unreachable := rpc.IsDialError(err)
 		if !connect.IsWireError(err) && used.RequiresTLS(ctx) {
@@ -136,13 +107,12 @@ func send(ctx context.Context, c *Client, p policy, do attemptFunc) error {
 			return c.finalError(err, unreachable, true)
 		case core.MessageOf(rpc.FromStatus(err)).Code() == "identity_provider_failed" && !maybeApplied:
 			return rpc.FromStatus(err) // the other controllers would ask it too
-		case unreachable, kind == core.Unavailable, kind == core.NotLeader:
-		case kind == core.Unknown && (p.repeatable || p.key != ""):
+		case unreachable, kind == core.Unavailable, kind == core.NotLeader, kind == core.Unknown:
 		case undecided && kind == core.Exhausted:
 		case undecided:
 			return c.finalError(err, false, true)
-		case connect.CodeOf(err) == connect.CodeUnimplemented:
-			return unimplemented(rpc.FromStatus(err))
+		case connect.CodeOf(err) == connect.CodeUnimplemented: // that answer has only an HTTP status
+			return fmt.Errorf("not all controllers support this request yet (%w): upgrade all controllers, or check the address", rpc.FromStatus(err))
 		default:
 			return rpc.FromStatus(err)
 		}

@@ -12,7 +12,7 @@ import (
 func (c *Client) SharedSettings(ctx context.Context, stale bool) (core.SharedSettings, []*wire.SettingsFinding, error) {
 	response, err := callSettingsGet(ctx, c, &wire.GetSettingsRequest{Stale: stale})
 	if err != nil {
-		return core.SharedSettings{}, nil, ifUnimplemented(err, nil) // an older cluster has none
+		return core.SharedSettings{}, nil, err
 	}
 	settings, err := wire.ToSharedSettings(response.GetSettings())
 	return settings, response.GetFindings(), err
@@ -31,7 +31,7 @@ func (c *Client) RollBackSettings(ctx context.Context, seen uint64) error {
 
 func (c *Client) publishSettings(ctx context.Context, q *wire.PublishSettingsRequest) error {
 	_, err := callSettingsPublish(ctx, c, q)
-	return ifUnimplemented(err, core.Refuse(core.Conflict, "feature_level_too_low", "sharing settings"))
+	return err
 }
 
 // TrySettings returns the running daemons that lack a file which a text newly names. It requires what PublishSettings does.
@@ -40,8 +40,8 @@ func (c *Client) TrySettings(ctx context.Context, text string) ([]*wire.Settings
 	return response.GetFindings(), err
 }
 
-// SyncSettings sends a daemon's report. An older cluster has nothing to answer.
+// SyncSettings sends a daemon's report.
 func (c *Client) SyncSettings(ctx context.Context, q *wire.SyncSettingsRequest) (*wire.SyncSettingsResponse, error) {
 	response, err := callSettingsSync(ctx, c, q)
-	return response, ifUnimplemented(err, nil)
+	return response, err
 }

@@ -28,7 +28,7 @@ type StepList struct {
 	Strict           bool        // the specification sets slurm.strict
 }
 
-// Steps returns the steps of jobs. A controller that is too old to have steps gives an empty list.
+// Steps returns the steps of jobs.
 func (c *Client) Steps(ctx context.Context, f StepFilter) (list StepList, err error) {
 	for jobs := range slices.Chunk(slices.Compact(slices.Sorted(slices.Values(f.Jobs))), stepJobsPerRequest) {
 		request := &wire.ListStepsRequest{
@@ -36,7 +36,7 @@ func (c *Client) Steps(ctx context.Context, f StepFilter) (list StepList, err er
 		}
 		for more := true; more; more = request.From != nil {
 			page, err := callStepList(ctx, c, request)
-			if ifUnimplemented(err, nil) != nil {
+			if err != nil {
 				return StepList{}, err
 			}
 			steps, err := wire.ToSteps(page.GetSteps())
@@ -53,13 +53,12 @@ func (c *Client) Steps(ctx context.Context, f StepFilter) (list StepList, err er
 	return list, nil
 }
 
-// Assignments returns the CPUs and devices that running jobs have on their nodes. It omits the nodes that do not answer,
-// and returns none if the controller is too old.
+// Assignments returns the CPUs and devices that running jobs have on their nodes. It omits the nodes that do not answer.
 func (c *Client) Assignments(ctx context.Context, jobs []core.JobID) (all []*wire.NodeAssignment, err error) {
 	for some := range slices.Chunk(jobs, stepJobsPerRequest) {
 		request := &wire.ListStepsRequest{Jobs: rpc.FromJobIDs(some), Running: true, Assignments: true}
 		page, err := callStepList(ctx, c, request)
-		if ifUnimplemented(err, nil) != nil {
+		if err != nil {
 			return nil, err
 		}
 		all = append(all, page.GetAssignments()...)
@@ -68,11 +67,11 @@ func (c *Client) Assignments(ctx context.Context, jobs []core.JobID) (all []*wir
 }
 
 // UsageSeries returns what the latest attempt of a job has used over time on each of its first 32 nodes, and those of
-// them that did not answer. It returns nothing for a job without samples, or if the controller is too old.
+// them that did not answer. It returns nothing for a job without samples.
 func (c *Client) UsageSeries(ctx context.Context, job core.JobID) (series []*wire.UsageSeries, unreachable []string, err error) {
 	request := &wire.ListStepsRequest{Jobs: []uint64{uint64(job)}, Running: true, UsageSeries: true}
 	response, err := callStepList(ctx, c, request)
-	return response.GetUsageSeries(), response.GetUnreachableNodes(), ifUnimplemented(err, nil)
+	return response.GetUsageSeries(), response.GetUnreachableNodes(), err
 }
 
 // SignalStep sends a signal to one step of each job that jobs.Refs names. Signal 0 cancels the step.
@@ -85,7 +84,7 @@ func (c *Client) SignalStep(
 	}
 	request := &wire.SignalStepRequest{Jobs: selection, Step: uint32(step), Signal: signal}
 	response, err := callStepSignal(ctx, c, request)
-	return toControlled(response, ifUnimplemented(err, core.Errorf(core.Conflict, "job steps are not supported by this controller: upgrade it")))
+	return toControlled(response, err)
 }
 
 // EndedSteps is Ended for steps, which have cursors of their own.
@@ -95,7 +94,7 @@ func (c *Client) EndedSteps(
 	request := &wire.EndedRequest{After: after, Limit: uint32(max(limit, 0))}
 	response, err := callStepEnded(ctx, c, request)
 	if err != nil {
-		return nil, nil, ifUnimplemented(err, nil)
+		return nil, nil, err
 	}
 	batches, err = appendParsed(nil, response.GetBatches(), wire.ToStepBatch)
 	if err != nil {

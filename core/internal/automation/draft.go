@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/plugin"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -33,7 +32,7 @@ func needsDraft(a core.Action) bool {
 
 // draft completes the updates and submissions of a command. The caller calls end after it has proposed the command.
 func (r *Runner) draft(ctx context.Context, command *core.ApplyActions, given []abi.Action, now time.Time) (end func(), err error) {
-	if !r.View().Has(feature.OperatorActions) || !slices.ContainsFunc(command.Actions, needsDraft) {
+	if !slices.ContainsFunc(command.Actions, needsDraft) {
 		r.refuseJoined(command, given, now)
 		return func() {}, nil
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -35,11 +34,6 @@ func (r *Runner) request(view *state.View, now time.Time) (request *abi.Automati
 		return request, next
 	}
 	request.Grants = r.Activation.Grants
-	if !view.Has(feature.Verdicts) {
-		request.Grants = slices.DeleteFunc(slices.Clone(request.Grants), func(grant string) bool {
-			return grant == abi.GrantActionPrefix+abi.ActionBlame
-		})
-	}
 	if request.Data = r.data.Read(view, r.Activation.Name, r.Inputs); r.shadowData != nil {
 		request.Data = abi.NewData(r.shadowData.State(), request.Data.Feeds()...)
 	}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/plugindata"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/sdk/abi"
@@ -200,14 +199,7 @@ func (r *Runner) commit(
 	command := core.ApplyActions{Slot: r.Slot, Activation: r.Activation.Index, From: r.committed, To: next}
 	answer.Actions = withoutIdleWarnings(view, r.Slot, answer.Actions)
 	for i := range answer.Actions {
-		action := actionOf(&answer.Actions[i])
-		if action.Kind == core.ActionEndReservation && !view.Has(feature.ReservationActions) { // Apply refuses the kind
-			action.Reservation = ""
-		}
-		if !view.Has(feature.Failures) { // likewise
-			action.Cause = ""
-		}
-		command.Actions = append(command.Actions, action)
+		command.Actions = append(command.Actions, actionOf(&answer.Actions[i]))
 	}
 	if r.Shadow == nil {
 		command.State = plugindata.Changes(view, r.Activation.Name, request.Data.Changes())
@@ -250,7 +242,7 @@ func withoutIdleWarnings(view *state.View, slot string, actions []abi.Action) []
 			kept = append(kept, actions[i])
 		}
 	}
-	if warning != nil && warning.Reason != view.EventCursor(slot).Warning && view.Has(feature.OperatorActions) {
+	if warning != nil && warning.Reason != view.EventCursor(slot).Warning {
 		kept = append(kept, *warning)
 	}
 	return kept

@@ -37,8 +37,8 @@ type service struct {
 
 // call is an RPC with the fields of its option.
 type call struct {
-	Does, Role, Route, Scope, Audit, Write                       string
-	Agents, FeedWriters, Recovery, HarmlessTwice, EmptyIfUnknown bool
+	Does, Role, Route, Scope, Audit, Write string
+	Agents, FeedWriters, Recovery          bool
 
 	Service, Name, Request, Response string
 	Uploads, Streams, HasStale       bool
@@ -99,10 +99,8 @@ func (c call) validate() error {
 		problem = "is an upload, and so needs the route CUSTOM"
 	case c.Write != "" && (c.Streams || c.Route != "LEADER" && c.Route != "CUSTOM"):
 		problem = "is a write, and so needs one answer and the route LEADER or CUSTOM"
-	case c.HarmlessTwice && c.Write == "":
-		problem = "is no write, so harmless_twice has no effect"
-	case c.Streams && c.Route == "ORDERED_READ", c.EmptyIfUnknown && (c.Streams || c.Route != "READ"):
-		problem = "has a route or empty_if_unknown that only a read with one answer can have"
+	case c.Streams && c.Route == "ORDERED_READ":
+		problem = "has a route that only a read with one answer can have"
 	default:
 		return nil
 	}

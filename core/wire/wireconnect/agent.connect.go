@@ -13,6 +13,7 @@ import (
 	strings "strings"
 
 	connect "connectrpc.com/connect"
+
 	wire "github.com/rowelhq/rowel/core/wire"
 )
 
@@ -44,7 +45,7 @@ const (
 type AgentServiceClient interface {
 	// Connect is answered by the leader only. Others refuse with FAILED_PRECONDITION and
 	// name the leader's API address in the header Rowel-Leader when they know it.
-	// Agents carry these messages on an upgraded connection where they can; see docs/decisions/0020-agent-connections.md.
+	// Agents carry these messages on an upgraded connection; see docs/decisions/0020-agent-connections.md.
 	Connect(context.Context) *connect.BidiStreamForClient[wire.AgentMessage, wire.ControllerMessage]
 }
 
@@ -82,7 +83,7 @@ func (c *agentServiceClient) Connect(ctx context.Context) *connect.BidiStreamFor
 type AgentServiceHandler interface {
 	// Connect is answered by the leader only. Others refuse with FAILED_PRECONDITION and
 	// name the leader's API address in the header Rowel-Leader when they know it.
-	// Agents carry these messages on an upgraded connection where they can; see docs/decisions/0020-agent-connections.md.
+	// Agents carry these messages on an upgraded connection; see docs/decisions/0020-agent-connections.md.
 	Connect(context.Context, *connect.BidiStream[wire.AgentMessage, wire.ControllerMessage]) error
 }
 

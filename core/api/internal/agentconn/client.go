@@ -29,7 +29,7 @@ const (
 )
 
 // ErrUnsupported means that the controller, or a proxy before it, did not upgrade the connection.
-var ErrUnsupported = errors.New("the controller does not support " + Protocol)
+var ErrUnsupported = errors.New("the connection was not upgraded to " + Protocol + ": a proxy must pass the header Upgrade")
 
 // Refusal is a controller's error in response to the upgrade.
 type Refusal struct {

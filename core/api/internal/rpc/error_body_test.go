@@ -37,7 +37,7 @@ func TestErrorResponseThatIsCutOffHasAnUnknownOutcome(t *testing.T) {
 		}
 		ctx := WithKey(t.Context(), "key")
 		_, err = conn.JobService().Cancel(ctx, connect.NewRequest(&wire.CancelRequest{}))
-		if kind := core.KindOf(FromStatus(err)); kind != core.Unknown || IsKeyUnsupported(ctx, err) {
+		if kind := core.KindOf(FromStatus(err)); kind != core.Unknown {
 			t.Errorf("status %d: the error is %v, of kind %s", status, err, kind)
 		}
 	}

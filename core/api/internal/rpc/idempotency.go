@@ -32,11 +32,6 @@ func WithKey(ctx context.Context, key string) context.Context {
 	return context.WithValue(ctx, idempotencyKey{}, key)
 }
 
-// IsKeyUnsupported reports whether a request failed because the cluster is too old for the context's key.
-func IsKeyUnsupported(ctx context.Context, err error) bool {
-	return ctx.Value(idempotencyKey{}) != nil && connect.CodeOf(err) == connect.CodeUnimplemented
-}
-
 // CutKey removes the idempotency key from a content type and returns it, or "".
 func CutKey(header http.Header) string {
 	contentType, key, found := strings.Cut(header.Get("Content-Type"), keyParameter)

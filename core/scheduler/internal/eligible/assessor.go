@@ -31,7 +31,7 @@ type Assessor struct {
 // begin starts a cycle. If the nodes were rebuilt, the caller must reset the caches.
 func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 	sameRules = a.Limits.Rules == scope.Source.Rules() && slices.Equal(a.Partitions, scope.Partitions) &&
-		!scope.Now.Before(a.Now) && a.RoundUp == scope.RoundUp && a.Splits == scope.Splits
+		!scope.Now.Before(a.Now) && a.Splits == scope.Splits
 	a.Scope = scope
 	a.Timed = false
 	a.available = map[availableKey]int64{}
@@ -46,7 +46,7 @@ func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 
 func (a *Assessor) resetCaches() {
 	a.Match.Reset(&a.Nodes, a.Limits.Rules)
-	a.Limits.classes = cluster.Classes{Unbounded: true, RoundUp: a.RoundUp}
+	a.Limits.classes = cluster.Classes{Unbounded: true}
 	a.Limits.stored.forget()
 	a.grounds = map[time.Duration]cluster.Ground{}
 }

@@ -148,15 +148,12 @@ func TestStartOfAnEarlierCycleIsAllowedWhileItStillFits(t *testing.T) {
 func TestOnlySomeWholeNodeJobsStartBesideSuspendedOnes(t *testing.T) {
 	for _, test := range []struct {
 		mode      string
-		onlyEmpty bool
 		want      [2]bool // of a plain and of an exclusive job
 	}{
-		{onlyEmpty: true},
+		{},
 		{mode: core.PreemptSuspend},
-		{mode: core.PreemptSuspend, onlyEmpty: true, want: [2]bool{false, true}},
 	} {
 		s := newSite(t, 1)
-		s.given.OnlyEmpty = test.onlyEmpty
 		if test.mode != "" {
 			s.Partitions(core.Partition{Name: "main", Preempt: test.mode}, core.Partition{Name: "high", Tier: 2})
 		}

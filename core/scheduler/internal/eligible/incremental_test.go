@@ -179,7 +179,6 @@ func TestQueueIsUnchangedUntilItsJobsOrNodesChange(t *testing.T) {
 		"the clock":    {change: func(s *site) { s.Now = s.Now.Add(-time.Second) }},
 		"the scope":    {change: func(s *site) { s.given.Partitions = []string{"main"} }},
 		"shares":       {change: func(s *site) { s.given.Splits = true }},
-		"rounding":     {change: func(s *site) { s.given.RoundUp = true }},
 		"a claim":      {change: func(s *site) { s.given.Claims = []Claim{{ExpectedStart: expected(9, 0, "n1")}} }},
 		"a preemption": {change: func(s *site) {
 			s.given.Preemptions = []Preemption{{Start: sitetest.StartOn(2, "n1"), Spec: s.Job(2).Spec}}

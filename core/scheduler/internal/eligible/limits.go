@@ -46,9 +46,7 @@ func (l *Limits) takesOf(c *Request, threads uint32) []cluster.Take {
 		return nil
 	}
 	demand := class.Asked(c.Spec, c.Nodes)
-	if on := c.Spec.On(); threads > 1 && l.classes.RoundUp {
-		demand.CPUs = uint64(c.Nodes) * uint64(c.Allocation().CPUs)
-	} else if threads > 1 || on.UncountedMemory {
+	if threads > 1 || c.Spec.On().UncountedMemory {
 		needs := c.Spec.Needs(c.Nodes, nil)
 		for i := range needs {
 			needs[i] = c.Spec.Charged(needs[i], threads)
@@ -113,7 +111,7 @@ func (l *Limits) load(limit *cluster.Limit) {
 	if !l.loaded[limit.Number] {
 		l.loaded[limit.Number] = true
 		switch {
-		case limit.Measure == cluster.Nodes && !l.classes.RoundUp:
+		case limit.Measure == cluster.Nodes:
 			l.Usage[limit.Number] = l.nodesInUse().With(limit.Count, nil)
 		case limit.Measure == cluster.Minutes:
 			l.Usage[limit.Number] = l.used(&limit.Count)

@@ -80,9 +80,6 @@ func TestJobAtALimitOnNodesGetsThoseThatAlreadyCount(t *testing.T) {
 	sitetest.Equal(t, "takes", jobs[0].Takes, nil)
 	s.explains("3 QOSMaxNodePerUserLimit", "4 QOSMaxNodePerUserLimit", "6 QOSMaxNodePerUserLimit")
 	sitetest.Equal(t, "explained", Explain(s.scope(), s.Job(6), Restriction{}, false).Reason, "QOSMaxNodePerUserLimit")
-
-	s.given.RoundUp = true
-	s.offers("")
 }
 
 func TestComponentsShareTheNodesThatTheirLimitLeaves(t *testing.T) {
@@ -249,34 +246,20 @@ func TestExclusiveJobDrawsOnItsAllowancesForWholeNodes(t *testing.T) {
 func TestRoundingUpChargesEachNodeTheLargestShare(t *testing.T) {
 	for name, test := range map[string]struct {
 		threads  int
-		roundsUp bool
 		want     uint64
 	}{
 		"single threads":             {threads: 1, want: 5},
-		"single threads, rounded up": {threads: 1, roundsUp: true, want: 6},
 		"whole cores":                {threads: 2, want: 6},
-		"whole cores, rounded up":    {threads: 2, roundsUp: true, want: 8},
 	} {
 		s := newSite(t, 0)
 		s.threaded("n1", test.threads)
 		s.threaded("n2", test.threads)
 		s.limit(core.Limits{PerUser: core.Bounds{CPUs: bound(99)}})
-		s.given.RoundUp = test.roundsUp
 		s.Submit(sitetest.Wide(2), tasks(5, 2))
 		sitetest.Equal(t, name, amounts(s.update()[0].Takes), []uint64{test.want})
 	}
 }
 
-func TestRoundingUpCountsANodeForEachOfItsJobs(t *testing.T) {
-	s := newSite(t, 2)
-	s.Run("n1")
-	s.Run("n1")
-	s.Submit()
-	s.limit(core.Limits{PerUser: core.Bounds{Nodes: bound(2)}})
-	s.offers("3@n1,n2")
-	s.given.RoundUp = true
-	s.offers("")
-}
 
 func TestUncountedMemoryTakesNothingOfALimit(t *testing.T) {
 	s := newSite(t, 1)

@@ -147,5 +147,5 @@ func reservationOf(start core.Start) *core.ExpectedStart {
 
 // NeedsEmptyNodes reports whether a job could not start beside the victims that it has suspended.
 func (q *Queue) NeedsEmptyNodes(c *Candidate) bool {
-	return c.Whole && q.Limits.HasLevels && (q.OnlyEmpty || !c.Spec.StartsBesideSuspended())
+	return c.Whole && q.Limits.HasLevels && !c.Spec.StartsBesideSuspended()
 }

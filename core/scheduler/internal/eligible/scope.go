@@ -35,8 +35,6 @@ type Scope struct {
 	Claims       []Claim         // of the other policies
 	LicenseWaits []LicenseWait   // likewise
 	Preemptions  []Preemption    // of all policies
-	RoundUp      bool            // see cluster.Classes
-	OnlyEmpty    bool            // the feature level is below that of core.JobSpec.StartsBesideSuspended
 	Splits       bool            // jobs may take unequal shares of their nodes
 
 	SeesAlternatives bool // the policy gets a candidate for each partition of a job

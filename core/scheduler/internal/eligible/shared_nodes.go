@@ -100,5 +100,5 @@ func (q *Queue) shareNodes(components []*Candidate) {
 
 // atNodeLimit reports whether a limit on nodes is the first that leaves a request no room.
 func (a *Assessor) atNodeLimit(r *Request) bool {
-	return r.reached != nil && r.reached.Measure == cluster.Nodes && !a.RoundUp
+	return r.reached != nil && r.reached.Measure == cluster.Nodes
 }

@@ -67,9 +67,7 @@ func (a *Assessor) InPartition(spec *core.JobSpec, partition string) *core.JobSp
 	}
 	there := *spec
 	there.Partition = partition
-	if !a.RoundUp {
-		a.Limits.Rules.Complete(&there)
-	}
+	a.Limits.Rules.Complete(&there)
 	return &there
 }
 

@@ -37,17 +37,14 @@ func TestVariantsFollowTheThreadsOfANewNode(t *testing.T) {
 }
 
 func TestJobGetsTheDefaultsOfEachOfItsPartitions(t *testing.T) {
-	for roundsUp, want := range map[bool]uint32{false: 600, true: 1800} {
-		s := newSite(t, 2)
-		s.Partitions(
-			core.Partition{Name: "main", Nodes: "n1", TimeLimit: core.Duration(time.Hour)},
-			core.Partition{Name: "other", Nodes: "n2", TimeLimit: core.Duration(10 * time.Minute)},
-		)
-		s.given.RoundUp = roundsUp
-		s.Submit(sitetest.In("main,other"), omits(core.OmittedTime), terms(core.Terms{MinTime: 30 * time.Minute}))
-		c := s.offers("1@n1")[0]
-		sitetest.Equal(t, "time limits", []uint32{c.TimeLimit, s.Queue.OtherPartitions(c)[0].TimeLimit}, []uint32{1800, want})
-	}
+	s := newSite(t, 2)
+	s.Partitions(
+		core.Partition{Name: "main", Nodes: "n1", TimeLimit: core.Duration(time.Hour)},
+		core.Partition{Name: "other", Nodes: "n2", TimeLimit: core.Duration(10 * time.Minute)},
+	)
+	s.Submit(sitetest.In("main,other"), omits(core.OmittedTime), terms(core.Terms{MinTime: 30 * time.Minute}))
+	c := s.offers("1@n1")[0]
+	sitetest.Equal(t, "time limits", []uint32{c.TimeLimit, s.Queue.OtherPartitions(c)[0].TimeLimit}, []uint32{1800, 600})
 }
 
 func TestJobWithoutChoicesIsOfferedWithItsOwnRequest(t *testing.T) {

@@ -23,18 +23,6 @@ const (
 // scrontabMark returns what precedes the text in such a script.
 func scrontabMark() []byte { return append([]byte("\n\n#scrontab"), ' ') }
 
-// WithText returns the payload of a table's job with the text at the end of its script. Other payloads stay as they are.
-func WithText(table *core.JobTable, job core.JobID, payload *core.Payload) *core.Payload {
-	isEntry := table != nil && slices.ContainsFunc(table.Entries, func(e core.TableEntry) bool { return e.Job == job })
-	if !isEntry || bytes.Contains(payload.Script, scrontabMark()) {
-		return payload
-	}
-	marked := *payload
-	marked.Script = slices.Concat(bytes.TrimSuffix(payload.Script, []byte("\n")), scrontabMark())
-	marked.Script = append(base64.StdEncoding.AppendEncode(marked.Script, table.Text), '\n')
-	return &marked
-}
-
 // MigrateScrontab stores the tables that are in jobs, and cancels the jobs that only stored one.
 func (k *Keeper) MigrateScrontab() {
 	k.Flush()
@@ -53,7 +41,7 @@ func (k *Keeper) MigrateScrontab() {
 
 // AdoptScrontab replaces a user's table by the one in the new jobs of an older scrontab command, if they are such jobs.
 func (k *Keeper) AdoptScrontab(jobs []core.JobID) {
-	if !k.Has(feature.JobTables) {
+	if !k.Has(feature.JobTables) || k.Has(feature.OneBehaviour) {
 		return
 	}
 	first := k.Job(jobs[0])
@@ -66,12 +54,6 @@ func (k *Keeper) AdoptScrontab(jobs []core.JobID) {
 			k.migrateJob(job)
 		}
 	}
-}
-
-// IsFromOlderCommand reports whether AdoptScrontab would replace a table for a submission.
-func IsFromOlderCommand(submission *core.Submission) bool {
-	job := &core.Job{Spec: &submission.Spec}
-	return hintOf(job, scrontabLine) != "" && recurs(job) && bytes.Contains(submission.Payload.Script, scrontabMark())
 }
 
 func recurs(job *core.Job) bool {
