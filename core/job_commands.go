@@ -39,6 +39,9 @@ type SelectionCursor struct {
 	Ref uint32 // the position in Refs
 	Key uint64 // the position among the records of that reference, or of the queue
 
+	// Step counts the commands before this position. Several can stop within one record, and each needs its own receipt.
+	Step uint32
+
 	// What the earlier records of that reference have shown.
 	Active   bool  // one was unfinished before the first command
 	Accepted bool  // one was not refused

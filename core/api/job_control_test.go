@@ -1,10 +1,12 @@
 package api
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/wire"
@@ -42,6 +44,23 @@ func TestRequestAboutManyJobsIsAppliedInParts(t *testing.T) {
 	view := r.store.View()
 	if len(cancelled.Errors) > 0 || view.Job(1).ModifyIndex <= view.Job(jobs).ModifyIndex {
 		t.Errorf("%d outcomes for a filter, or the oldest job was not cancelled last", len(cancelled.Errors))
+	}
+}
+
+// The commands that take elements out of one finished record all begin at the same position.
+func TestKeyedRequeueOfALargeCancelledArrayEnds(t *testing.T) {
+	const elements = 3000
+	r := alone(t, true)
+	job := sleepJob(0)
+	job.Spec.Array = valueOf(core.ParseArray(fmt.Sprint("1-", elements)))
+	array := core.JobSelection{Refs: []core.JobRef{{ID: 1}}}
+	r.must(core.SubmitJobs{RequestKey: "array", Jobs: []core.Submission{job}})
+	r.must(core.CancelJobs{JobSelection: array, By: "root"})
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	done, err := r.local().Requeue(ctx, array, true)
+	if err != nil || done.Changed != elements {
+		t.Errorf("%d elements were requeued: %v", done.Changed, err)
 	}
 }
 

@@ -107,8 +107,8 @@ func stepOf(command core.Command) (step string, refs int) {
 		if !jobs.Elements.Empty() {
 			step += " elements " + jobs.Elements.String()
 		}
-		if jobs.From != (core.SelectionCursor{}) {
-			step += fmt.Sprintf(" from %d %d", jobs.From.Ref, jobs.From.Key)
+		if jobs.From.Step > 0 {
+			step += fmt.Sprint(" step ", jobs.From.Step)
 		}
 		return step, len(jobs.Refs)
 	}

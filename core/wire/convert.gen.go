@@ -3395,6 +3395,7 @@ func decodeSelectionCursor(v *core.SelectionCursor, m *SelectionCursor) {
 	v.Active = m.Active
 	v.Accepted = m.Accepted
 	v.Refused = core.JobID(m.Refused)
+	v.Step = m.Step
 }
 
 func decodeShadowFinding(v *core.ShadowFinding, m *ShadowFinding) {
@@ -5703,6 +5704,7 @@ func encodeSelectionCursor(m *SelectionCursor, v *core.SelectionCursor) {
 	m.Active = v.Active
 	m.Accepted = v.Accepted
 	m.Refused = uint64(v.Refused)
+	m.Step = v.Step
 }
 
 func encodeShadowFinding(m *ShadowFinding, v *core.ShadowFinding) {

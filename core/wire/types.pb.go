@@ -3886,6 +3886,7 @@ type SelectionCursor struct {
 	Active        bool                   `protobuf:"varint,3,opt,name=active,proto3" json:"active,omitempty"`
 	Accepted      bool                   `protobuf:"varint,4,opt,name=accepted,proto3" json:"accepted,omitempty"`
 	Refused       uint64                 `protobuf:"varint,5,opt,name=refused,proto3" json:"refused,omitempty"`
+	Step          uint32                 `protobuf:"varint,6,opt,name=step,proto3" json:"step,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3951,6 +3952,13 @@ func (x *SelectionCursor) GetAccepted() bool {
 func (x *SelectionCursor) GetRefused() uint64 {
 	if x != nil {
 		return x.Refused
+	}
+	return 0
+}
+
+func (x *SelectionCursor) GetStep() uint32 {
+	if x != nil {
+		return x.Step
 	}
 	return 0
 }
@@ -4979,13 +4987,14 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"candidates\x18\x05 \x01(\bR\n" +
 	"candidates\x12-\n" +
 	"\x04from\x18\x06 \x01(\v2\x19.rowel.v1.SelectionCursorR\x04fromB\b\n" +
-	"\x06_owner\"\x83\x01\n" +
+	"\x06_owner\"\x97\x01\n" +
 	"\x0fSelectionCursor\x12\x10\n" +
 	"\x03ref\x18\x01 \x01(\rR\x03ref\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\x04R\x03key\x12\x16\n" +
 	"\x06active\x18\x03 \x01(\bR\x06active\x12\x1a\n" +
 	"\baccepted\x18\x04 \x01(\bR\baccepted\x12\x18\n" +
-	"\arefused\x18\x05 \x01(\x04R\arefused\"O\n" +
+	"\arefused\x18\x05 \x01(\x04R\arefused\x12\x12\n" +
+	"\x04step\x18\x06 \x01(\rR\x04step\"O\n" +
 	"\fDependencies\x12(\n" +
 	"\x04list\x18\x01 \x03(\v2\x14.rowel.v1.DependencyR\x04list\x12\x15\n" +
 	"\x06any_of\x18\x02 \x01(\bR\x05anyOf\"\xb7\t\n" +

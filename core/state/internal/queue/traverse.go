@@ -63,6 +63,7 @@ func (q *Queue) controlJobs(s core.JobSelection, by string, do control) (core.Co
 func (t *traversal) stops() bool {
 	if t.begun && t.Exhausted() && t.done.Next == nil {
 		t.done.Next = new(t.at)
+		t.done.Next.Step = t.selection.From.Step + 1
 	}
 	t.begun = true
 	return t.done.Next != nil
