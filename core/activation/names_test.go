@@ -107,6 +107,7 @@ func TestNamesAreFoundWhereverTheSchemaPutsThem(t *testing.T) {
 
 func TestShippedPluginsHaveTheirNamesChecked(t *testing.T) {
 	schemas := map[string]string{"fair": parts.Policy(sdk.Info{}, fair.Part(), topology.Part()).Info.ConfigSchema}
+	schemas["text"] = `{"type": "string", "x-rowel-name": "hostlist", "x-rowel-extract": "(?im)^[^#\\n]*\\bnodes *= *\"?([\\w\\[\\]-]+)"}`
 	for _, name := range plugin.ShippedNames() {
 		schemas[name] += plugin.ShippedOutline(name).ConfigSchema
 		for _, match := range regexp.MustCompile(nameKeyword+`": *"(.*?)"`).FindAllStringSubmatch(schemas[name], -1) {
@@ -123,7 +124,7 @@ func TestShippedPluginsHaveTheirNamesChecked(t *testing.T) {
 		{"idle", `{"partitions": ["gpu"], "exempt_users": ["x"]}`, `user "x"`},
 		{"gpu-count", `{"nodes": {"n01": 1, "x": 1}}`, `node "x"`},
 		{"fair", `{"users": {"ann": {}, "x": {}}}`, `user "x"`},
-		{"fair", `{"topology": {"conf": "# Nodes=old\nSwitchName=a Nodes=n[01-04] # Nodes=old\nSwitchName=b nodes=\"n05\""}}`, `node "n[04-05]"`},
+		{"text", `"# Nodes=old\nSwitchName=a Nodes=n[01-04] # Nodes=old\nSwitchName=b nodes=\"n05\""`, `node "n[04-05]"`},
 	} {
 		if got := warningsFor(fullInventory(), schemas[test.plugin], test.config); !strings.HasSuffix(got, "names the unknown "+test.want) {
 			t.Errorf("%s %s: got %q, want %s", test.plugin, test.config, got, test.want)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/internal/topology"
 )
 
 // Prepare loads, configures and tests the plugin that a command would activate, so that it is ready when the command is
@@ -42,6 +43,9 @@ func (r *Registry) prepareProposal(ctx context.Context, c core.ActivatePlugin, p
 		return err
 	}
 	if err := c.Fits(p); err != nil {
+		return err
+	}
+	if err := topology.CheckSettings(p, c.Config); err != nil {
 		return err
 	}
 	if err := requireGrants(p, c.Grants); err != nil {

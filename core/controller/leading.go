@@ -36,6 +36,7 @@ func (c *Controller) runLeaderTasks(ctx context.Context) error {
 	tasks.Add("automations", c.automations.supervisor.Run)
 	tasks.Add("commands", c.automations.executor.Run)
 	tasks.Add("reservations", c.replaceReservedNodes)
+	tasks.Add("topologies", c.migrateTopologies)
 	tasks.Add("groups", c.api.WatchGroups)
 	tasks.Add("owners", c.api.WatchOwners)
 	tasks.Add("user names", c.api.WatchUserNames)

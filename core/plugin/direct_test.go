@@ -30,7 +30,7 @@ func TestDirectPoliciesEqualTheirModules(t *testing.T) {
 		DefaultPolicy: {"", `{"backfill":"conservative","placement":"worst-fit"}`},
 		"predict":     {"", `{"min_age_seconds":5,"max_age_seconds":600,"priority":{"weights":{"size":900}}}`},
 		"topology": {
-			"", `{"conf":"SwitchName=a Nodes=n[0-9]\nSwitchName=b Nodes=n[10-40]\nSwitchName=top Switches=a,b","priority":{"weights":{"size":900}}}`,
+			"", `{"mode":"block","priority":{"weights":{"size":900}}}`,
 			`{"pack-gpu":{},"backfill":"none"}`,
 		},
 	}
@@ -58,8 +58,8 @@ func TestDirectPoliciesEqualTheirModules(t *testing.T) {
 
 func TestDirectPolicyRefusesAndFailsAsAModule(t *testing.T) {
 	p := loadDirect(t, "topology")
-	if p.Configure(t.Context(), Settings{Config: []byte(`{"conf":"Nonsense"}`)}) == nil {
-		t.Error("an invalid topology is accepted")
+	if p.Configure(t.Context(), Settings{Config: []byte(`{"pack-gpu":{},"placement":"worst-fit"}`)}) == nil {
+		t.Error("conflicting settings are accepted")
 	}
 	p.direct.Schedule = func(*sdk.Cycle) { panic("a bug") }
 	_, err := p.Cycle(t.Context(), picture(0))

@@ -57,18 +57,15 @@ func site(load float64) *abi.Picture {
 
 // BenchmarkShippedPolicies compares a cycle of each policy with one of the default policy.
 func BenchmarkShippedPolicies(b *testing.B) {
-	var quotas, blocks []string
+	var quotas []string
 	for i := range 20 {
 		quotas = append(quotas, fmt.Sprintf(`"a%d": {"quota": {"cpus": 16000, "gpus": 400}}`, i))
-	}
-	for i := range 157 {
-		blocks = append(blocks, fmt.Sprintf("BlockName=b%d Nodes=n[%d-%d]", i, 32*i, 32*i+31))
 	}
 	standard := load(b, Embedded(), Limits{})
 	pictures := []*abi.Picture{site(0), site(0.7), site(1)}
 	for _, test := range []struct{ name, policy, config string }{
 		{"tree", "topology", `{"labels": ["row", "rack"]}`},
-		{"blocks", "topology", `{"conf": "` + strings.Join(blocks, `\n`) + `"}`},
+		{"blocks", "topology", `{"labels": ["rack"], "mode": "block"}`},
 		{"fair", "fair", `{"accounts": {` + strings.Join(quotas, ",") + `}}`},
 		{"predict", "predict", `{}`},
 		{"priority+pack-gpu", "priority", `{"pack-gpu": {}}`},

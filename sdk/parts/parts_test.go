@@ -43,7 +43,6 @@ func TestContradictoryConfigurationsAreRefused(t *testing.T) {
 		`{"pack-gpu": {}, "placement": "worst-fit"}`,
 		`{"fair": {"users": {"ada": {"quota": {"cpus": 2}, "max": {"cpus": 1}}}}}`,
 		`{"predict": {"min_age_seconds": 2, "max_age_seconds": 1}}`,
-		`{"topology": {"conf": "SwitchName=a Switches=b"}}`,
 	} {
 		if sdk.SetUp(policy, []byte(config)) == nil {
 			t.Errorf("accepted %s", config)

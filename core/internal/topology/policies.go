@@ -5,13 +5,10 @@ import (
 	"encoding/json"
 
 	"github.com/rowelhq/rowel/core"
-	part "github.com/rowelhq/rowel/sdk/parts/topology"
 )
 
 // policySettings are an active policy's settings of the SDK's topology part. The zero value stands for the default policy.
 type policySettings struct {
-	Conf   *string  `json:"conf"`
-	Feed   string   `json:"feed"`
 	Labels []string `json:"labels"`
 	Mode   string   `json:"mode"`
 
@@ -20,20 +17,11 @@ type policySettings struct {
 	reads     bool   // it has the part, and that is enabled
 }
 
-func (p policySettings) feed() string { return cmp.Or(p.Feed, part.Feed) }
-
 func (p policySettings) labels() []string {
 	if len(p.Labels) == 0 {
 		return []string{"rack"}
 	}
 	return p.Labels
-}
-
-func (p policySettings) title() string {
-	if p.partition == "" {
-		return "the policy " + p.name
-	}
-	return "the policy " + p.name + " of partition " + p.partition
 }
 
 // readPolicies returns the settings of the active policies by partition, and under "" those of the cluster's.
@@ -42,7 +30,7 @@ func readPolicies(view View) map[string]policySettings {
 	for _, slot := range view.ActiveSlots(core.PluginPolicy) {
 		var settings policySettings
 		if plugin := view.Plugin(slot.Active.PluginRef); plugin != nil {
-			own := partSettings([]byte(plugin.ConfigSchema), []byte(cmp.Or(slot.Active.Config, "{}")))
+			own, _ := partSettings([]byte(plugin.ConfigSchema), []byte(cmp.Or(slot.Active.Config, "{}")))
 			settings.reads = own != nil && json.Unmarshal(own, &settings) == nil
 		}
 		settings.name, settings.partition = slot.Active.Name, slot.Name
@@ -56,9 +44,9 @@ const partKey = "switch_wait_seconds"
 
 // partSettings returns the topology part's object in a policy's configuration, or nil if the policy lacks that part or
 // has not enabled it. The main part has its keys at the top, and an optional one under its name.
-func partSettings(schemaText, config []byte) json.RawMessage {
+func partSettings(schemaText, config []byte) (_ json.RawMessage, isMain bool) {
 	var schema struct {
-		Properties map[string]struct {
+		Properties map[string]*struct {
 			Properties map[string]json.RawMessage `json:"properties"`
 		} `json:"properties"`
 	}
@@ -66,13 +54,13 @@ func partSettings(schemaText, config []byte) json.RawMessage {
 		Topology json.RawMessage `json:"topology"`
 	}
 	if json.Unmarshal(schemaText, &schema) != nil {
-		return nil
+		return nil, false
 	}
-	if _, isMain := schema.Properties[partKey]; isMain {
-		return config
+	if schema.Properties[partKey] != nil {
+		return config, true
 	}
-	if schema.Properties["topology"].Properties[partKey] == nil || json.Unmarshal(config, &optional) != nil {
-		return nil
+	if own := schema.Properties["topology"]; own == nil || own.Properties[partKey] == nil || json.Unmarshal(config, &optional) != nil {
+		return nil, false
 	}
-	return optional.Topology
+	return optional.Topology, false
 }

@@ -14,7 +14,7 @@ type source struct {
 	definition *core.Topology // without the nodes' own places
 	feed       string         // the data feed that has its switches or blocks; empty: none
 
-	// fixedBy names the settings or labels from which a policy reads it itself, so that no node can be moved in it.
+	// fixedBy names the labels from which a policy reads it itself, so that no node can be moved in it.
 	fixedBy string
 
 	moved bool // the nodes' own places have changed it
@@ -56,16 +56,12 @@ func (r *resolver) sourceOf(policy policySettings, partition *core.Partition) so
 	spec := r.view.Rules().Spec()
 	defined := spec.TopologyOf("")
 	switch {
-	case policy.Conf != nil:
-		return r.fromConf(policy)
-	case policy.feed() != part.Feed:
-		defined = nil
 	case partition != nil && partition.Topology != "" && partition.Topology != defined.Name:
 		return source{definition: spec.TopologyOf(partition.Name)}
 	case defined != nil && !defined.IsFlat():
 		return source{definition: defined}
 	}
-	if s, valid := r.fromFeed(policy.feed(), defined); valid {
+	if s, valid := r.fromFeed(defined); valid {
 		return s
 	}
 	return r.fromLabels(policy, defined)
@@ -81,20 +77,9 @@ func (r *resolver) once(description string, build func() source) source {
 	return s
 }
 
-func (r *resolver) fromConf(policy policySettings) source {
-	where := "the setting conf of " + policy.title()
-	return r.once(where, func() source {
-		t, err := Parse(*policy.Conf)
-		if err != nil {
-			r.warn("%s: %v", where, err)
-		}
-		t.Name = policy.partition
-		return source{definition: &t, fixedBy: where}
-	})
-}
-
-// fromFeed reads a feed. It fills in the specification's default topology, if that is given.
-func (r *resolver) fromFeed(name string, defined *core.Topology) (_ source, valid bool) {
+// fromFeed reads the feed of the default topology. It fills in the specification's, if that is given.
+func (r *resolver) fromFeed(defined *core.Topology) (_ source, valid bool) {
+	const name = part.Feed
 	s := r.once("feed "+name, func() source {
 		if r.stored[name] == nil {
 			return source{}
@@ -170,23 +155,12 @@ func (r *resolver) isDefined(name string) bool {
 	return slices.ContainsFunc(r.view.Rules().Spec().Topologies, func(t core.Topology) bool { return t.Name == name })
 }
 
-// warnOfUnusedSources names the sources that an administrator may take for the topology, and that another overrides.
-func (r *resolver) warnOfUnusedSources(policy policySettings) {
-	inUse := func(feed string) bool {
-		return slices.ContainsFunc(r.set.all, func(t *InUse) bool { return t.feed == feed })
-	}
-	if policy.Conf != nil && r.stored[part.Feed] != nil && !inUse(part.Feed) {
-		r.warn("the data feed %s has no effect, because %s has the setting conf: remove that setting", part.Feed, policy.title())
-	}
+// warnOfIgnoredTopologies names the topologies of partitions that no policy places jobs by.
+func (r *resolver) warnOfIgnoredTopologies() {
 	spec := r.view.Rules().Spec()
 	for _, p := range spec.Partitions {
-		defined, actual := spec.TopologyOf(p.Name), r.set.partitions[p.Name]
-		switch {
-		case defined == nil || defined.IsFlat():
-		case actual.definition != defined:
-			r.warn("topology %s of the specification has no effect, because %s has the setting conf or feed: remove that setting",
-				defined.Name, actual.policy.title())
-		case actual.policy.name == "":
+		defined := spec.TopologyOf(p.Name)
+		if defined != nil && !defined.IsFlat() && r.set.partitions[p.Name].policy.name == "" {
 			r.warn(`the default policy does not place jobs by topology %s: run "rowel plugin activate topology"`, defined.Name)
 		}
 	}

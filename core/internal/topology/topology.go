@@ -1,8 +1,7 @@
 // Package topology decides which topology each partition has. Policies, rules, commands and agents all read that one.
 //
-// The specification defines topologies, and a node's own place overrides its lists. A cluster may instead have a topology
-// where releases up to 0.5.0 kept it: in a data feed, in its policy's settings, or in node labels. Nothing here is
-// replicated, and Apply reads none of it.
+// The specification defines topologies, and a node's own place overrides its lists. Without any, the default one comes from
+// the data feed "topology" or from node labels. Nothing here is replicated, and Apply reads none of it.
 package topology
 
 import (
@@ -103,7 +102,7 @@ func resolve(view View) *Set {
 			r.add(source{definition: t})
 		}
 	}
-	r.warnOfUnusedSources(policies[""])
+	r.warnOfIgnoredTopologies()
 	r.set.feeds = r.set.pluginFeeds(r.stored, spec)
 	return r.set
 }

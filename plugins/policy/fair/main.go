@@ -9,7 +9,7 @@ import (
 )
 
 var policy = parts.Policy(sdk.Info{
-	Name: "fair", Version: "0.5.1",
+	Name: "fair", Version: "0.6.0",
 	Description: "Dominant resource fairness, with quota borrowing and reclaim.",
 }, fair.Part(), parts.Priority(), parts.PackGPU(), topology.Part())
 

@@ -8,7 +8,7 @@ import (
 )
 
 var policy = parts.Policy(sdk.Info{
-	Name: "topology", Version: "0.5.1",
+	Name: "topology", Version: "0.6.0",
 	Description: "Places multi-node jobs by switch tree or blocks; honours --switches and --segment.",
 }, topology.Part(), parts.Priority(), parts.PackGPU())
 

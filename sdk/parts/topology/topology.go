@@ -1,5 +1,5 @@
 // Package topology is the policy part that places multi-node jobs close together in a switch tree or in blocks. It
-// reads the cluster's topologies, or else node labels or a topology.conf in its settings, and honours --switches and --segment.
+// reads the cluster's topologies, or else node labels, and honours --switches and --segment.
 package topology
 
 import (
@@ -17,8 +17,6 @@ func Part() parts.Part {
 	return parts.Part{
 		Name: "topology", Inputs: []string{abi.InputJobs, abi.InputLabels, abi.InputFeed + "topology*"},
 		Configure: configure, Properties: `
-"conf": {"type": "string", "x-rowel-name": "hostlist", "x-rowel-extract": "(?im)^[^#\\n]*\\bnodes *[=:] *[\"']?([\\w.,\\[\\]-]+)"},
-"feed": {"type": "string", "pattern": "^topology[a-z0-9._-]{0,55}$", "x-rowel-name": "feed"},
 "labels": {"type": "array", "minItems": 1, "maxItems": 16, "items": {"type": "string", "minLength": 1, "x-rowel-name": "label"}},
 "mode": {"enum": ["tree", "block"]},
 "switch_wait_seconds": {"type": "integer", "minimum": 0, "maximum": 1000000000},
@@ -27,8 +25,6 @@ func Part() parts.Part {
 }
 
 type config struct {
-	fixed         *network // from the key "conf"
-	feed          string
 	caches        map[string]*sdk.FeedCache[*network] // by feed
 	partitions    sdk.FeedCache[map[string]string]
 	labels        []string
@@ -36,22 +32,14 @@ type config struct {
 	wait, maxWait int64  // seconds
 }
 
-func configure(v json.Value) (apply parts.Apply, err error) {
+func configure(v json.Value) (parts.Apply, error) {
 	cfg := &config{
-		feed: v.Get("feed").Text(Feed), labels: v.Get("labels").Texts(), mode: v.Get("mode").Text(""),
+		labels: v.Get("labels").Texts(), mode: v.Get("mode").Text(""),
 		wait: v.Get("switch_wait_seconds").Int(300), maxWait: v.Get("max_switch_wait_seconds").Int(1e9),
 	}
 	cfg.caches, cfg.partitions.Parse = map[string]*sdk.FeedCache[*network]{}, parsePartitions
 	if len(cfg.labels) == 0 {
 		cfg.labels = []string{"rack"}
-	}
-	if conf := v.Get("conf"); conf.Exists() {
-		if v.Get("feed").Exists() || v.Get("labels").Exists() {
-			return nil, errors.New("conf conflicts with feed and labels: give one source of the topology")
-		}
-		if cfg.fixed, err = parse(conf.Text("")); err != nil {
-			return nil, errors.New("invalid conf: " + err.Error())
-		}
 	}
 	return cfg.apply, nil
 }
@@ -77,11 +65,8 @@ func parsePartitions(content []byte) (map[string]string, error) {
 
 func (cfg *config) apply(c *sdk.Cycle, o *backfill.Options) {
 	hints := cfg.readHints(c)
-	usual := cfg.newPlacer(c, hints, cfg.feed)
-	var others map[string]string
-	if cfg.fixed == nil && cfg.feed == Feed {
-		others, _ = cfg.partitions.Get(c.Data, PartitionsFeed) // none without that feed
-	}
+	usual := cfg.newPlacer(c, hints, Feed)
+	others, _ := cfg.partitions.Get(c.Data, PartitionsFeed) // none without that feed
 	if len(others) == 0 {
 		if usual.leaves > 0 || usual.problem != "" {
 			o.Select = usual.choose
@@ -119,8 +104,6 @@ func (cfg *config) newPlacer(c *sdk.Cycle, hints []*hints, feed string) *placer 
 
 func (cfg *config) network(c *sdk.Cycle, feed string) (*network, error) {
 	switch {
-	case cfg.fixed != nil:
-		return cfg.fixed, nil
 	case feed == "":
 		return &network{}, nil
 	case cfg.caches[feed] == nil:

@@ -47,7 +47,6 @@ func TestEverySourceGivesTheFewestAndTightestLeaves(t *testing.T) {
 		`{}`:                  fragmented(tree),
 		`{"mode": "tree"}`:    fragmented(`{"n[0-3]": "x/a", "n[4-7]": "x/b", "n[8-11]": "y/a"}`),
 		`{"labels": ["tor"]}`: labelled,
-		`{"conf": "` + strings.ReplaceAll(tree, "\n", `\n`) + `"}`: fragmented(""),
 	} {
 		propose(t, c.Queue(job{ID: 1, Nodes: 2}, job{ID: 2, Nodes: 4}), config).Starts(1, 6, 7).Starts(2, 1, 2, 3, 9)
 	}

@@ -157,20 +157,65 @@ func TestSourcesCountInThePolicysOrder(t *testing.T) {
 	s.define("fabric", tree)
 	s.wantShared(tree)
 	s.wantWarning("")
+}
 
-	s.put("topology-x", blocks)
-	s.activate(true, `{"feed": "topology-x"}`)
-	s.wantDefault(blocks)
-	s.wantWarning("topology fabric of the specification has no effect")
-
-	config, _ := json.Marshal(map[string]string{"conf": tree})
-	s.define()
-	s.activate(true, string(config))
-	s.wantDefault(tree)
-	s.wantWarning("the data feed topology has no effect")
-	if err := s.move("n1", "default:s2"); core.CodeOf(err) != "topology_fixed" {
-		t.Errorf("moving a node in a policy's own topology: got %v", err)
+// migrate returns the policies' settings that are left.
+func (s *site) migrate() (left []string) {
+	s.t.Helper()
+	s.specify(func(spec *core.ClusterSpec) {
+		if !topology.MigrateSettings(s.store.View(), spec) {
+			s.t.Error("no retired setting was found")
+		}
+	})
+	spec, _ := s.store.View().Spec()
+	if topology.MigrateSettings(s.store.View(), &spec) {
+		s.t.Error("a retired setting is left")
 	}
+	for _, slot := range s.store.View().ActiveSlots(core.PluginPolicy) {
+		left = append(left, slot.Active.Config)
+	}
+	return left
+}
+
+func TestRetiredSettingsMoveIntoTheSpecification(t *testing.T) {
+	conf, _ := json.Marshal(pairs)
+	for _, c := range []struct {
+		isMain             bool
+		config, left, want string
+	}{
+		{true, `{"conf": ` + string(conf) + `, "mode": "tree"}`, `{"mode":"tree"}`, pairs},
+		{false, `{"topology": {"feed": "topology-x"}}`, `{"topology":{}}`, blocks},
+		{true, `{"feed": "topology", "mode": "tree"}`, `{"mode":"tree"}`, tree},
+	} {
+		s := newSite(t)
+		s.define("default", tree)
+		s.put("topology-x", blocks)
+		s.activate(c.isMain, c.config)
+		active := s.store.View().ActiveSlots(core.PluginPolicy)[0].Active
+		if err := topology.CheckSettings(s.store.View().Plugin(active.PluginRef), c.config); core.CodeOf(err) != "topology_setting_retired" {
+			t.Errorf("a new activation with %s: %v", c.config, err)
+		}
+		if left := s.migrate(); !slices.Equal(left, []string{c.left}) {
+			t.Errorf("%s has become %s", c.config, left)
+		}
+		s.wantShared(c.want)
+	}
+}
+
+func TestPartitionKeepsTheTopologyOfItsPolicysRetiredSetting(t *testing.T) {
+	s := newSite(t)
+	s.activate(true, `{}`)
+	conf, _ := json.Marshal(map[string]string{"conf": blocks})
+	s.specify(func(spec *core.ClusterSpec) {
+		own := spec.Plugins[0]
+		own.Config = conf
+		spec.Partitions = append(spec.Partitions, core.Partition{Name: "gpu", Plugins: []core.PluginUse{own}})
+	})
+	s.migrate()
+	if got := string(topology.Conf(s.set().Partition("gpu"))); got != blocks {
+		t.Errorf("the partition has\n%s", got)
+	}
+	s.wantDefault("SwitchName=r1 Nodes=n[1-2]\nSwitchName=r2 Nodes=n[3-4]\nSwitchName=/ Switches=r[1-2]\n")
 }
 
 func TestSourcesWithoutEffectAreReported(t *testing.T) {

@@ -12,7 +12,7 @@ const (
 	backfillVersion = "0.5.2"
 	commandVersion  = "0.2.4"
 	limitsVersion   = "0.2.4"
-	topologyVersion = "0.5.1"
+	topologyVersion = "0.6.0"
 )
 
 // limitsConfig is the configuration of the admission rule "limits".
