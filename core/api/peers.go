@@ -37,7 +37,6 @@ func (s *Server) ProbePeer(ctx context.Context, name, address string, bytes int)
 	switch answered := response.Header.Get(echoHeader); {
 	case err != nil:
 		return err
-	case response.StatusCode == http.StatusNotFound: // an older version
 	case response.StatusCode != http.StatusOK:
 		return fmt.Errorf("%s: %.200s", response.Status, strings.TrimSpace(string(body)))
 	case answered != name:

@@ -66,7 +66,7 @@ func (s *session) awaitOutcome(ctx context.Context, id string, message *wire.Con
 }
 
 // TrySettings asks the agents of nodes what a text of shared settings would do, until ctx is done. The result lacks the nodes that are
-// not connected, whose agents are too old, or that have not answered.
+// not connected, that follow no settings, or that have not answered.
 func (d *Dispatch) TrySettings(ctx context.Context, nodes []string, text string) map[string]core.CommandOutcome {
 	t := d.current()
 	if t == nil {

@@ -112,11 +112,7 @@ func (s *session) pass(ctx context.Context, reader *reader, ask *wire.ReadOutput
 				ask.Offset, ask.Tail = chunk.GetOffset()+uint64(len(chunk.GetData())), 0
 			}
 			if chunk.GetError() != "" {
-				kind, why := core.NotFound, core.Text(chunk.GetError())
-				if why.Specific().Code() == "node_readers_too_many" { // agents up to 0.2.0 serve 64 at a time
-					kind = core.Unavailable
-				}
-				return false, core.Refuse(kind, "in_node", s.node, why)
+				return false, core.Refuse(core.NotFound, "in_node", s.node, core.Text(chunk.GetError()))
 			}
 			if chunk.GetDone() {
 				return true, nil

@@ -164,9 +164,6 @@ func (r *reportBatcher) commitBatch(ctx context.Context, batch []queuedReport) {
 			return
 		case ctx.Err() != nil:
 			return
-		case core.KindOf(err) == core.Conflict && (batch[0].kind == taskUsage || batch[0].kind == taskFailed): // a controller is too old
-			acknowledge(batch)
-			return
 		case core.KindOf(err) == core.Invalid, core.KindOf(err) == core.NotFound:
 			r.splitBatch(ctx, batch, err)
 			return

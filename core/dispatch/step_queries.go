@@ -80,7 +80,7 @@ func (s *session) takeStepAnswer(m *wire.StepAnswer) {
 }
 
 // querySteps asks the step manager of a job. An Unavailable error means that its agent did not answer, a NotFound
-// error that the agent is too old to manage steps.
+// error that the node does not manage steps.
 func (t *leaderTerm) querySteps(ctx context.Context, job *core.Job, m *wire.StepQuery) ([]core.Step, error) {
 	if job.HetLeader() != 0 && m.GetNotice() == "" {
 		m.Component = uint64(job.ID)

@@ -29,10 +29,7 @@ type Room interface {
 	Shadow() (policy *plugin.Plugin, at core.Activation, done func())
 	// Changed returns a channel that closes when Shadow may return another policy.
 	Changed() <-chan struct{}
-}
-
-// dataSource is a Room that knows the replicated state of plugins. With any other, a shadow starts with an empty state.
-type dataSource interface {
+	// Data returns the replicated state of a plugin.
 	Data(*plugin.Plugin) *abi.Data
 }
 
@@ -177,10 +174,7 @@ func (s *Shadow) begin(policy *plugin.Plugin, at core.Activation) {
 	defer s.mu.Unlock()
 	if s.account.index != at.Index {
 		s.account = account{index: at.Index, report: Report{Policy: at.PluginRef, Since: time.Now()}}
-		s.inputs, s.state = policy.Manifest().Inputs, abi.State{}
-		if source, ok := s.room.(dataSource); ok {
-			s.state = source.Data(policy).State()
-		}
+		s.inputs, s.state = policy.Manifest().Inputs, s.room.Data(policy).State()
 	}
 }
 

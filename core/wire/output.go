@@ -10,7 +10,7 @@ func IsNotStored(err error) bool { return core.CodeOf(err) == "output_not_stored
 
 // Advance moves the request past a chunk of its response, so that repeating it resumes there.
 func (q *LogsRequest) Advance(chunk *LogsResponse) {
-	if attempt := chunk.GetAttempt(); attempt != 0 { // older controllers name none
+	if attempt := chunk.GetAttempt(); attempt != 0 {
 		q.SetAttempt(attempt)
 	}
 	next := chunk.GetOffset() + uint64(len(chunk.GetData()))

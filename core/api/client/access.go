@@ -49,7 +49,7 @@ func (c *Client) Tokens(ctx context.Context) ([]core.Token, error) {
 }
 
 // TokenRoles returns by ID the role that each API token of [Client.Tokens] gives now: its user's, up to the token's own. It
-// lacks tokens that only act for others, and all if the controller is too old to say.
+// lacks tokens that only act for others.
 func (c *Client) TokenRoles(ctx context.Context) (map[string]string, error) {
 	response, err := callAccessListTokens(ctx, c, &wire.ListTokensRequest{})
 	return response.GetRoles(), err

@@ -27,7 +27,7 @@ func (c *Client) Attend(ctx context.Context, job core.JobID, outage func(), noti
 	defer a.setAttending(false)
 	for {
 		err := call(ctx, c, a.follow)
-		if err == nil || core.KindOf(err) == core.Invalid { // Invalid: an older controller
+		if err == nil || core.KindOf(err) == core.Invalid {
 			return
 		}
 		if core.KindOf(err) == core.Denied {

@@ -38,12 +38,7 @@ func newEndpoint(address string, o rpc.Options) (*endpoint, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &endpoint{LazyConn: conn, batcher: &rpc.Batcher{Jobs: func() rpc.Submitter { return conn.JobService() }}}
-	if o.FastFailover {
-		o.FastFailover = false
-		e.once, err = newEndpoint(address, o)
-	}
-	return e, err
+	return &endpoint{LazyConn: conn, batcher: &rpc.Batcher{Jobs: func() rpc.Submitter { return conn.JobService() }}}, nil
 }
 
 // opaqueEndpoint is an *endpoint. No field or method of Client may name that type: the compiler would instantiate

@@ -54,21 +54,11 @@ type Identity struct {
 
 // Identity verifies the client's credential. It needs no leader, and its cost does not grow with the cluster.
 func (c *Client) Identity(ctx context.Context) (id Identity, err error) {
-	var m *wire.StatusResponse
-	err = call(ctx, c, func(ctx context.Context, e *endpoint) (err error) {
-		m, err = message(e.ClusterService().Status(ctx, connect.NewRequest(&wire.StatusRequest{CallerOnly: true})))
-		if connect.CodeOf(err) == connect.CodeUnimplemented {
-			return nil
-		}
-		return err
-	})
+	m, err := callClusterStatus(ctx, c, &wire.StatusRequest{CallerOnly: true})
 	if err != nil {
 		return id, err
 	}
 	caller := m.GetCaller()
-	if caller == nil {
-		return id, core.Errorf(core.Unavailable, "the controller or the local agent is too old for this request: upgrade it")
-	}
 	role, _ := core.ParseRole(m.GetUserRole()) // an unknown one is none
 	return Identity{
 		User: m.GetUser(), Role: role, UID: caller.GetUid(), GID: caller.GetGid(), OthersJobs: caller.GetOthersJobs(),

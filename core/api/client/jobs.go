@@ -109,7 +109,7 @@ func (c *Client) ListJobs(ctx context.Context, f JobFilter, summary bool) (list 
 	}
 	list.UnknownOrder = response.GetUnknownOrder()
 	list.Jobs, err = toJobs(response.GetJobs())
-	if rows := response.GetRows(); err == nil && rows != nil { // an older controller sends none
+	if rows := response.GetRows(); err == nil && rows != nil {
 		list.Jobs, err = expandRows(list.Jobs, rows)
 	}
 	return list, err

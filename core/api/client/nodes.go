@@ -16,16 +16,13 @@ func (c *Client) Nodes(ctx context.Context, stale bool) ([]*core.Node, error) {
 
 // NodesByName returns those of the named nodes that exist.
 func (c *Client) NodesByName(ctx context.Context, names []string) (map[string]*core.Node, error) {
-	nodes, _, err := c.listNodes(ctx, &wire.ListNodesRequest{Names: names})
-	listed := make(map[string]*core.Node, len(nodes)) // an older controller lists all
-	for _, node := range nodes {
-		listed[node.Name] = node
+	if len(names) == 0 { // which would list all
+		return nil, nil
 	}
-	found := make(map[string]*core.Node, len(names))
-	for _, name := range names {
-		if node := listed[name]; node != nil {
-			found[name] = node
-		}
+	nodes, _, err := c.listNodes(ctx, &wire.ListNodesRequest{Names: names})
+	found := make(map[string]*core.Node, len(nodes))
+	for _, node := range nodes {
+		found[node.Name] = node
 	}
 	return found, err
 }

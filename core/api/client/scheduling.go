@@ -133,12 +133,7 @@ func (c *Client) RecordAutomation(ctx context.Context, name string, started func
 	if name == "" {
 		return core.Errorf(core.Invalid, "the name of an automation is required")
 	}
-	return c.record(ctx, name, started, func(call *wire.RecordedCycle) error {
-		if len(call.GetData().GetRequest()) == 0 { // an older leader ignores the name
-			return core.Errorf(core.Conflict, "the leader cannot record automations: upgrade the controllers")
-		}
-		return each(call)
-	})
+	return c.record(ctx, name, started, each)
 }
 
 func (c *Client) record(ctx context.Context, automation string, started func() error, each func(*wire.RecordedCycle) error) error {

@@ -10,8 +10,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// SpecFilter leaves users and accounts out of a large specification. The zero value leaves out nothing, and so does a
-// controller of an earlier release.
+// SpecFilter leaves users and accounts out of a large specification. The zero value leaves out nothing.
 type SpecFilter struct {
 	OnlyUsers    bool // those in Users, in any case, and the first: a cluster without users admits everyone
 	OnlyAccounts bool // those in Accounts, those of the users, and all above them
@@ -53,7 +52,7 @@ func (c *Client) ResolveUsers(ctx context.Context, spec *core.ClusterSpec) error
 const maxEditAttempts = 100
 
 // EditSpec calls change on a part of the specification, commits the blocks that it has changed, and returns warnings.
-// If the specification changes meanwhile, it calls change again. See [core.SpecEdit]; it requires feature level 5.
+// If the specification changes meanwhile, it calls change again. See [core.SpecEdit].
 func (c *Client) EditSpec(ctx context.Context, f SpecFilter, change func(*core.ClusterSpec) error) (notes []string, _ error) {
 	for attempt := range maxEditAttempts {
 		before, seen, err := c.PartOfSpec(ctx, f)
@@ -104,13 +103,8 @@ func (c *Client) ResetUsage(ctx context.Context, of core.ResetUsage) error {
 	return err
 }
 
-// ImportUsage states the usage that another system has counted. It requires the operator role and feature level 6.
+// ImportUsage states the usage that another system has counted. It requires the operator role.
 func (c *Client) ImportUsage(ctx context.Context, usage core.ImportUsage) error {
-	// An older controller sees a reset, which must name no real account or user.
-	request := &wire.ResetUsageRequest{Account: "imported usage", User: "imported usage", Imported: wire.FromImportUsage(usage)}
-	response, err := callSpecEditResetUsage(ctx, c, request)
-	if err == nil && !response.GetImported() {
-		return core.Errorf(core.Conflict, "the controller's release cannot import usage: upgrade it")
-	}
+	_, err := callSpecEditResetUsage(ctx, c, &wire.ResetUsageRequest{Imported: wire.FromImportUsage(usage)})
 	return err
 }

@@ -6,8 +6,7 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// Statistics returns the leader's status with its counters. A controller that is too old to have counters returns its
-// own status without them.
+// Statistics returns the leader's status with its counters.
 func (c *Client) Statistics(ctx context.Context) (status *wire.StatusResponse, err error) {
 	return callClusterStatus(ctx, c, &wire.StatusRequest{Statistics: true})
 }

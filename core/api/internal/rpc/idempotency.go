@@ -13,9 +13,7 @@ const (
 	// IdempotencyHeader carries the idempotency key of a write from any HTTP client.
 	IdempotencyHeader = "Idempotency-Key"
 
-	// keyParameter and the key follow the content type of a write from this package. An older controller would ignore
-	// the header, and an older agent drops it. The parameter passes any agent, and such a controller answers 415, so a
-	// request with a key is never applied without leaving a receipt.
+	// keyParameter and the key follow the content type of a write from this package, which every agent passes on.
 	keyParameter = "; idempotency-key="
 
 	// unreadHeader marks an error that says nothing about an earlier attempt of the same request.
