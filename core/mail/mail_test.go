@@ -86,7 +86,7 @@ func (c *cluster) subjects(happens func()) []string {
 	happens()
 	var subjects []string
 	for _, n := range between(before, c.View()) {
-		l, err := write(n, "prod", core.SlurmSettings{Strict: true}, c.now)
+		l, err := write(n, "prod", core.SlurmSettings{}, c.now)
 		if err != nil {
 			c.t.Fatal(err)
 		}
@@ -183,7 +183,7 @@ func TestMailTellsOfPartsOfTheTimeLimit(t *testing.T) {
 	for minute := range 100 {
 		from := c.now.Add(time.Duration(minute) * time.Minute)
 		for _, n := range milestonesPassed(c.View(), from, from.Add(time.Minute)) {
-			told = append(told, strings.TrimPrefix(subject(n, true, from.Add(time.Minute)), "Slurm Job_id=1 Name=train "))
+			told = append(told, strings.TrimPrefix(subject(n, from.Add(time.Minute)), "Slurm Job_id=1 Name=train "))
 		}
 	}
 	if diff := cmp.Diff([]string{"Reached 50% of time limit, Run time 00:50:00", "Reached 90% of time limit, Run time 01:30:00"}, told); diff != "" {
@@ -217,7 +217,7 @@ func TestOfficeGivesLettersToTheProgram(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := "-s|Rowel Job_id=2 Name=odd $(touch x) Began, Queued time 00:01:00|ann@example.org|bob|Cluster:   prod\nJob:       2\n"; !strings.HasPrefix(string(got), want) {
+	if want := "-s|Slurm Job_id=2 Name=odd $(touch x) Began, Queued time 00:01:00|ann@example.org,bob|Cluster:   prod\nJob:       2\n"; !strings.HasPrefix(string(got), want) {
 		t.Errorf("the program got\n%s", got)
 	}
 	cancel()
@@ -238,27 +238,12 @@ func TestMailGoesToAddressesOnly(t *testing.T) {
 	}
 }
 
-func TestStrictMailHasSlurmsArgumentsAndType(t *testing.T) {
+func TestMailHasSlurmsArgumentsAndType(t *testing.T) {
 	c := newCluster(t)
 	id := c.start(c.submit("ALL", func(s *core.JobSpec) { s.Terms.MailTo = "ann,bob" }))
-	l, err := write(news{event: began, job: c.View().Job(id)}, "prod", core.SlurmSettings{Strict: true}, c.now)
-	if err != nil || !slices.Equal(l.to, []string{"ann,bob"}) || !slices.Contains(l.environment, "SLURM_JOB_MAIL_TYPE=Began") {
+	l, err := write(news{event: began, job: c.View().Job(id)}, "prod", core.SlurmSettings{}, c.now)
+	if err != nil || l.to != "ann,bob" || !slices.Contains(l.environment, "SLURM_JOB_MAIL_TYPE=Began") {
 		t.Errorf("got %+v, %v", l, err)
-	}
-}
-
-// Mail filters match these subjects.
-func TestSubjectsOutsideStrictMode(t *testing.T) {
-	c := newCluster(t)
-	id := c.start(c.submit("END", plain))
-	c.end(id, core.JobCompleted)
-	task := *c.View().Job(id)
-	task.ArrayID, task.ArrayIndex = 7, 3
-	for name, n := range map[string]news{"1": {job: c.View().Job(id)}, "7_3": {job: &task}, "7_*": {job: &task, array: &progress{}}} {
-		n.event = ended
-		if got := subject(n, false, c.now); got != "Rowel Job_id="+name+" Name=train Ended, Run time 00:01:00, COMPLETED, ExitCode 0" {
-			t.Error(got)
-		}
 	}
 }
 
@@ -270,7 +255,7 @@ func TestMailDomainQualifiesOnlyABareOwner(t *testing.T) {
 		{user: "ann", mailTo: "bob", want: "bob"},
 	} {
 		job := &core.Job{Spec: &core.JobSpec{User: c.user, Terms: &core.Terms{MailTo: c.mailTo}}}
-		if l, err := write(news{event: began, job: job}, "prod", site, time.Time{}); err != nil || !slices.Equal(l.to, []string{c.want}) {
+		if l, err := write(news{event: began, job: job}, "prod", site, time.Time{}); err != nil || l.to != c.want {
 			t.Errorf("%+v: got %v, %v", c, l.to, err)
 		}
 	}

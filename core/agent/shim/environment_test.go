@@ -31,14 +31,15 @@ func TestJobEnvironmentDescribesTheJob(t *testing.T) {
 	})
 	want := []string{
 		"A=1", "PATH=/opt/bin", "TMPDIR=/scratch", "HOME=/home/alice", "USER=alice", "LOGNAME=alice", "SHELL=/bin/sh",
-		"ROWEL_IMPLIED=", "ROWEL_NODE_SHARE=", "ROWEL_ATTEMPT=0",
+		"ROWEL_IMPLIED=", "ROWEL_NODE_SHARE=", "ROWEL_ATTEMPT=0", "ROWEL_RESTART_COUNT=0",
+		"SLURM_JOB_NODELIST=n[1-2]", "SLURM_NODELIST=n[1-2]", "ROWEL_JOB_NODELIST=n1,n2", "ROWEL_NODELIST=n1,n2",
 		"ROWEL_JOB_RECORD=/spool/jobs/45.1", "SLURM_TMPDIR=/spool/tmp/x", "ROWEL_TMPDIR=/spool/tmp/x", "SLURMD_NODENAME=n1", "ROWEL_NODENAME=n1",
 	}
 	for name, value := range map[string]string{
 		"JOB_ID": "45", "JOBID": "45", "JOB_NAME": "hello", "JOB_USER": "alice", "JOB_UID": "1000",
-		"JOB_PARTITION": "main", "JOB_NODELIST": "n1,n2", "NODELIST": "n1,n2", "JOB_NUM_NODES": "2", "NNODES": "2",
+		"JOB_PARTITION": "main", "JOB_NUM_NODES": "2", "NNODES": "2",
 		"NTASKS": "4", "NPROCS": "4", "CPUS_PER_TASK": "3", "CPUS_ON_NODE": "6", "MEM_PER_NODE": "100",
-		"SUBMIT_DIR": "/home/alice/runs", "JOB_CPUS_PER_NODE": "6,0", "TASKS_PER_NODE": "2(x2)", "JOB_GID": "0", "RESTART_COUNT": "0",
+		"SUBMIT_DIR": "/home/alice/runs", "JOB_CPUS_PER_NODE": "6,0", "TASKS_PER_NODE": "2(x2)", "JOB_GID": "0",
 		"JOB_ACCOUNT": "physics", "NTASKS_PER_NODE": "2", "NODEID": "0", "PROCID": "0", "LOCALID": "0", "ARRAY_JOB_ID": "42",
 		"ARRAY_TASK_ID": "3", "ARRAY_TASK_COUNT": "5", "ARRAY_TASK_MIN": "1", "ARRAY_TASK_MAX": "9",
 		"ARRAY_TASK_STEP": "2", "GTIDS": "0", "TOPOLOGY_ADDR": "n1", "TOPOLOGY_ADDR_PATTERN": "node",
@@ -57,7 +58,7 @@ func TestJobEnvironmentDescribesTheJob(t *testing.T) {
 }
 
 func TestJobEnvironmentFollowsTheRequest(t *testing.T) {
-	strict := &wire.SlurmSettings{Strict: true, ClusterName: "alps"}
+	alps := &wire.SlurmSettings{ClusterName: "alps"}
 	tests := map[string]struct {
 		spec      core.JobSpec // on two nodes with 8 CPUs each
 		submitted string
@@ -65,25 +66,22 @@ func TestJobEnvironmentFollowsTheRequest(t *testing.T) {
 		want      string // NAME=value, or NAME for one that is unset
 	}{
 		"only nodes": {
-			want: "SLURM_NTASKS=2 SLURM_CPUS_PER_TASK=1 SLURM_RESTART_COUNT=0 SLURM_TASKS_PER_NODE=8(x2) " +
-				"ROWEL_IMPLIED=NTASKS,CPUS_PER_TASK SLURM_JOB_NODELIST=n1,n2 SLURM_JOB_START_TIME=1000",
-		},
-		"only nodes, strict": {
-			submitted: "SLURM_NTASKS=7 ROWEL_EXPORT_ENV=NONE", at: place{slurm: strict, script: true},
+			submitted: "SLURM_NTASKS=7 ROWEL_EXPORT_ENV=NONE", at: place{slurm: alps, script: true},
 			want: "SLURM_NTASKS SLURM_NPROCS SLURM_CPUS_PER_TASK SLURM_RESTART_COUNT ROWEL_NTASKS=2 " +
 				"ROWEL_RESTART_COUNT=0 SLURM_CLUSTER_NAME=alps SLURM_JOB_NODELIST=n[1-2] ROWEL_JOB_NODELIST=n1,n2 " +
-				"SLURM_EXPORT_ENV=NONE ENVIRONMENT=BATCH",
+				"SLURM_EXPORT_ENV=NONE ENVIRONMENT=BATCH SLURM_TASKS_PER_NODE=8(x2) " +
+				"ROWEL_IMPLIED=NTASKS,CPUS_PER_TASK SLURM_JOB_START_TIME=1000",
 		},
 		"default values asked for": {
 			submitted: "SLURM_NTASKS=2 ROWEL_NTASKS=2 SLURM_CPUS_PER_TASK=1 ROWEL_CPUS_PER_TASK=1",
-			at:        place{slurm: strict},
+			at:        place{slurm: alps},
 			want:      "SLURM_NTASKS=2 SLURM_CPUS_PER_TASK=1 SLURM_TASKS_PER_NODE=1(x2) ROWEL_IMPLIED=",
 		},
 		"through the API": {
 			spec: core.JobSpec{Tasks: 3, CPUsPerTask: 2, TimeLimit: time.Minute, Terms: &core.Terms{
 				GresPerJob: "gpu:a100:4", CPUsPerGPU: 2, MemPerGPU: 1024, Overcommit: true,
 			}},
-			submitted: "ROWEL_IMPLIED=NTASKS", at: place{slurm: strict},
+			submitted: "ROWEL_IMPLIED=NTASKS", at: place{slurm: alps},
 			want: "SLURM_NTASKS=3 SLURM_CPUS_PER_TASK=2 SLURM_TASKS_PER_NODE=2,1 ROWEL_IMPLIED= SLURM_GPUS=a100:4 " +
 				"SLURM_CPUS_PER_GPU=2 SLURM_MEM_PER_GPU=1024 SLURM_OVERCOMMIT=1 SLURM_JOB_END_TIME=1060",
 		},
@@ -91,7 +89,7 @@ func TestJobEnvironmentFollowsTheRequest(t *testing.T) {
 			spec: core.JobSpec{CPUsPerTask: 2, Terms: &core.Terms{Layout: core.CPULayout{ThreadsPerCore: 1}}},
 			at:   place{threads: []uint32{2, 1}}, want: "SLURM_TASKS_PER_NODE=2,4 ROWEL_IMPLIED=NTASKS",
 		},
-		"more nodes than the least": {spec: core.JobSpec{Nodes: 1, Tasks: 1}, want: "SLURM_NTASKS=2"},
+		"more nodes than the least": {spec: core.JobSpec{Nodes: 1, Tasks: 1}, want: "ROWEL_NTASKS=2"},
 		"more nodes, with tasks per node": {
 			spec: core.JobSpec{Nodes: 1, Tasks: 3, Terms: &core.Terms{Spread: true, TasksPerNode: 3}},
 			want: "SLURM_NTASKS=6 SLURM_TASKS_PER_NODE=3(x2)",
@@ -118,10 +116,10 @@ func TestJobEnvironmentFollowsTheRequest(t *testing.T) {
 	}
 }
 
-func TestStrictJobDoesNotInheritGPUs(t *testing.T) {
+func TestJobDoesNotInheritGPUs(t *testing.T) {
 	job := &core.Job{ID: 1, Spec: &core.JobSpec{Nodes: 1, Tasks: 1, CPUsPerTask: 1}, Placements: []core.Placement{{Node: "n1"}}}
 	for _, nodeHasGPUs := range []bool{true, false} {
-		at := place{node: "n1", share: &wire.Share{Strict: true, HidesGpus: nodeHasGPUs}}
+		at := place{node: "n1", share: &wire.Share{HidesGpus: nodeHasGPUs}}
 		got := jobEnvironment(job, []string{"CUDA_VISIBLE_DEVICES=3"}, at)
 		if _, set := environ.Lookup(got, "CUDA_VISIBLE_DEVICES"); set == nodeHasGPUs {
 			t.Errorf("node has GPUs: %v; the variable is set: %v", nodeHasGPUs, set)
@@ -155,7 +153,7 @@ func TestImportedJobGoesOnCountingItsRestarts(t *testing.T) {
 	}
 	for _, test := range tests {
 		job := &core.Job{Spec: &core.JobSpec{}, Attempt: test.attempt}
-		environment := jobEnvironment(job, test.submitted, place{slurm: &wire.SlurmSettings{Strict: true}})
+		environment := jobEnvironment(job, test.submitted, place{})
 		if got, _ := environ.Lookup(environment, "SLURM_RESTART_COUNT"); got != test.want {
 			t.Errorf("attempt %d with %q: SLURM_RESTART_COUNT=%q, want %q", test.attempt, test.submitted, got, test.want)
 		}

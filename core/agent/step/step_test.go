@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -210,17 +211,24 @@ func TestTaskHasATerminalOfTheSizeOfTheCallers(t *testing.T) {
 	}
 }
 
-func TestTaskThatCannotStartEndsTheStep(t *testing.T) {
-	for _, test := range []struct{ program, directory, want string }{
-		{"no-such-program", "/", `start task 0 on node n1: command "no-such-program" not found in PATH`},
-		{"true", "/no/such", "start task 0 on node n1: working directory /no/such: no such file or directory"},
-	} {
-		call, _ := shell("", 1)
-		call.Argv, call.Directory = []string{test.program}, test.directory
-		newAir(t, 0, call, "n1")
-		if _, err := call.Run(t.Context()); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("error %v, want %s", err, test.want)
-		}
+func TestMissingProgramEndsTheStepWithItsErrno(t *testing.T) {
+	call, output := shell("", 1)
+	call.Argv = []string{"no-such-program"}
+	newAir(t, 0, call, "n1")
+	code, err := call.Run(t.Context())
+	const want = `start task 0 on node n1: command "no-such-program" not found in PATH`
+	if code != int(syscall.ENOENT) || err != nil || !strings.Contains(output.String(), want) {
+		t.Errorf("exit code %d, error %v, output %q", code, err, output)
+	}
+}
+
+func TestMissingDirectoryFailsTheStep(t *testing.T) {
+	call, _ := shell("true", 1)
+	call.Directory = "/no/such"
+	newAir(t, 0, call, "n1")
+	const want = "start task 0 on node n1: working directory /no/such: no such file or directory"
+	if _, err := call.Run(t.Context()); core.KindOf(err) != core.Invalid || !strings.Contains(err.Error(), want) {
+		t.Errorf("error %v, want %s", err, want)
 	}
 }
 

@@ -22,7 +22,8 @@ func (f *fixture) loseSecondNode() { f.SetLostNodes([]*wire.LostNode{{Node: "n1"
 
 func TestStepsOnALostNodeFail(t *testing.T) {
 	withSecondNode(t, func(f *fixture) {
-		running, wide, narrow := f.srun("a", exact(4)), f.srun("b", exact(3)), f.srun("c", exact(2))
+		running, wide := f.srun("a", exact(4)), f.srun("b", exact(3))
+		narrow := f.srun("c", &wire.StepRequest{Exact: true, Asked: &wire.StepShape{Tasks: 2, MinNodes: 1}})
 		f.loseSecondNode()
 		if order := running.last().GetOrder(); order.GetLostNode() != "n1" {
 			t.Errorf("the running step gets %v", order)
@@ -52,7 +53,7 @@ func TestLaterStepsAvoidALostNodeUntilItReturns(t *testing.T) {
 			}
 		}
 		f.SetLostNodes(nil)
-		if nodes := f.srun("b", &wire.StepRequest{}).last().GetGrant().GetNodes(); len(nodes) != 2 {
+		if nodes := f.srun("b", &wire.StepRequest{Overlap: true}).last().GetGrant().GetNodes(); len(nodes) != 2 {
 			t.Errorf("after the node's return a step gets %v", nodes)
 		}
 	})
@@ -62,7 +63,7 @@ func TestStepOfAnSrunOnALostNodeIsEnded(t *testing.T) {
 	withSecondNode(t, func(f *fixture) {
 		f.Take(&wire.StepMessage{
 			Job: 7, Caller: "a", CallerNode: "n1", Manager: true, Number: 1,
-			Body: &wire.StepBody{Kind: &wire.StepBody_Request{Request: &wire.StepRequest{Nodes: []string{"n0"}}}},
+			Body: &wire.StepBody{Kind: &wire.StepBody_Request{Request: &wire.StepRequest{Nodes: []string{"n0"}, Asked: &wire.StepShape{MinNodes: 1}}}},
 		}, transport(func(*wire.StepMessage) {}))
 		f.loseSecondNode()
 		f.wantStates(wire.JobState_JOB_STATE_NODE_FAIL)
