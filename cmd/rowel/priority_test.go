@@ -14,14 +14,14 @@ func TestPrioritiesAreShownByFactor(t *testing.T) {
 		"priority": "     JOBID USER PARTITION PRIORITY    BASE AGE FAIRSHARE SIZE PARTITION QOS NICE\n" +
 			"12_[4-7%2] bob  main       1053826 1048576 250      5000    0         0   0    0\n",
 		"sprio": "          JOBID PARTITION   PRIORITY       SITE        AGE  FAIRSHARE\n" +
-			"     12_[4-7%2] main         1053826    1048576        250       5000\n",
-		"sprio -n -h -u bob": "     12_[4-7%2] main           bob    1053826    1048576  0.2500000  0.5000000\n",
+			"     12_[4-7%2] main            5250          0        250       5000\n",
+		"sprio -n -h -u bob": "     12_[4-7%2] main           bob       5250          0  0.2500000  0.5000000\n",
 		"sprio -w": "          JOBID PARTITION   PRIORITY       SITE        AGE  FAIRSHARE\n" +
-			"        Weights                         1048576       1000      10000\n",
-		"sprio -h -o %i|%Y|%N": "12_[4-7%2]|1053826|0\n",
+			"        Weights                               1       1000      10000\n",
+		"sprio -h -o %i|%Y|%N": "12_[4-7%2]|5250|0\n",
 		"sprio -h -u alice":    "",
 
-		"sprio -h -M rowel -S -Y -o %c|%B|%T|%y": "rowel|0||0.00024536298594\n",
+		"sprio -h -M rowel -S -Y -o %c|%B|%T|%y": "rowel|0||0.00000122236088\n",
 	} {
 		if diff := cmp.Diff(want, rowel.Populated(t).Run(t, strings.Fields(words)...).OK(t)); diff != "" {
 			t.Errorf("%s: %s", words, diff)

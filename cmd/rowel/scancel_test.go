@@ -21,15 +21,14 @@ func TestScancelSelects(t *testing.T) {
 			t.Errorf("scancel %s cancelled %q with the filter %v, want %q", options, f.Cancelled, f.Filter, want)
 		}
 	}
-	rowel.Run(t, "scancel").Fails(t, 64, "No job identification provided")
-	rowel.Run(t, "scancel", "--me", "").Fails(t, 64, "No job identification provided")
+	rowel.Run(t, "scancel").Fails(t, 1, "No job identification provided")
+	rowel.Run(t, "scancel", "--me", "").Fails(t, 1, "No job identification provided")
 }
 
 func TestScancelOfAnUnknownJob(t *testing.T) {
 	f := rowel.NewFakeAPI(t)
 	f.Unknown = "9"
-	f.Run(t, "scancel", "9").Fails(t, 1, "Kill job error on job id 9: Invalid job id specified")
-	f.Run(t, "scancel", "--quiet", "9").OK(t)
-	f.Spec = []byte(`{"slurm":{"strict":true}}`)
+	f.Run(t, "scancel", "--signal=USR1", "9").Fails(t, 1, "Kill job error on job id 9: Invalid job id specified")
+	f.Run(t, "scancel", "--quiet", "--signal=USR1", "9").OK(t)
 	f.Run(t, "scancel", "9").OK(t)
 }

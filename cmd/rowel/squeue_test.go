@@ -47,11 +47,11 @@ func TestSqueueOptions(t *testing.T) {
 		"-l -h -j 7":                                    "                 7      main    train    alice  RUNNING    1:00:05   1:30:00      2 n[1-2]\n",
 	})
 	f.Run(t, "squeue", "-M", "other").Fails(t, 1, `No cluster "other"`)
-	rowel.Run(t, "squeue", "-o", "%!").Fails(t, 64, "a letter must follow %")
-	rowel.Run(t, "squeue", "--sort=!").Fails(t, 64, `unknown sort key "!": use %i`)
-	rowel.Run(t, "squeue", "-O", "jobs").Fails(t, 64, `unknown field "jobs": use JobArrayID`)
-	rowel.Run(t, "squeue", "-t", "asleep").Fails(t, 64, `invalid job state "asleep"`)
-	rowel.Run(t, "squeue", "-j", "x").Fails(t, 64, "Invalid job id")
+	rowel.Run(t, "squeue", "-o", "%!").Fails(t, 1, "a letter must follow %")
+	rowel.Run(t, "squeue", "--sort=!").Fails(t, 1, `unknown sort key "!": use %i`)
+	rowel.Run(t, "squeue", "-O", "jobs").Fails(t, 1, `unknown field "jobs": use JobArrayID`)
+	rowel.Run(t, "squeue", "-t", "asleep").Fails(t, 1, `invalid job state "asleep"`)
+	rowel.Run(t, "squeue", "-j", "x").Fails(t, 1, "Invalid job id")
 }
 
 func TestSqueueVariables(t *testing.T) {
@@ -107,17 +107,16 @@ func TestSqueueDocuments(t *testing.T) {
 	if want := "---\nerrors: []\njobs:\n  -\n    job_id: \"7\"\n    state:\n      - \"RUNNING\"\n"; !strings.HasPrefix(got, want) {
 		t.Errorf("YAML:\n%s", got)
 	}
-	f.Run(t, "squeue", "--json=v0.0.38").Fails(t, 64, "unsupported data parser")
+	f.Run(t, "squeue", "--json=v0.0.38").Fails(t, 1, "unsupported data parser")
 }
 
 func TestSqueueForgetsAJobAfterMinJobAge(t *testing.T) {
 	for _, test := range []struct {
-		strict    bool
 		retention uint64
 		age       time.Duration
 		forgotten bool
-	}{{true, 3600, 6, true}, {true, 3600, 4, false}, {true, 600, 6, false}, {false, 3600, 6, false}} {
-		f := rowel.WithNodeStates(t, test.strict)
+	}{{3600, 6, true}, {3600, 4, false}, {600, 6, false}} {
+		f := rowel.WithNodeStates(t)
 		job := clitest.RunningJob()
 		now := job.StartedAt.Add(time.Hour + 5*time.Second)
 		job.State, job.EndedAt = core.JobCancelled, now.Add(-test.age*time.Minute)

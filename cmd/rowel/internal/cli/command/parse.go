@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -9,7 +8,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/abbrev"
 )
 
 // Line is a command line parsed by the rules of getopt_long: options may follow arguments and be written as "-n4",
@@ -181,11 +179,12 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 	return rest, nil
 }
 
-// findByPrefix returns the flag that name selected in a release, or else the one with that name, or else the one whose
-// long name starts with it, or nil. An ambiguous prefix is an error.
+// findByPrefix returns the flag with that name, or else the one whose long name starts with it, or nil.
+// An ambiguous prefix is an error. A letter that begins no single long name stands for the short option.
 func (l *Line) findByPrefix(flags []cli.Flag, name string) (cli.Flag, error) {
-	if flag := cmp.Or(findFlag(flags, abbrev.Option(l.flagOwner(), name)), findFlag(flags, name)); flag != nil {
-		return flag, nil
+	exact := findFlag(flags, name)
+	if exact != nil && (len(name) > 1 || namesOf(exact)[0] == name) {
+		return exact, nil
 	}
 	var names []string
 	var owners []cli.Flag
@@ -197,14 +196,25 @@ func (l *Line) findByPrefix(flags []cli.Flag, name string) (cli.Flag, error) {
 		}
 	}
 	found := batch.Complete(name, names)
+	isRefused := func(i int) bool {
+		_, refused := owners[i].(*refusedFlag)
+		return refused
+	}
+	if accepted := slices.DeleteFunc(slices.Clone(found), isRefused); len(accepted) > 0 {
+		found = accepted // what the command refuses is not meant
+	}
 	for _, i := range found {
-		if owners[i] != owners[found[0]] {
+		switch {
+		case owners[i] == owners[found[0]]:
+		case exact != nil:
+			return exact, nil
+		default:
 			return nil,
 				UsageErrorf(`%sambiguous option "--%.80s": use --%s or --%s`, l.errorPrefix(), name, names[found[0]], names[i])
 		}
 	}
 	if len(found) == 0 {
-		return nil, nil
+		return exact, nil
 	}
 	return owners[found[0]], nil
 }
@@ -225,15 +235,6 @@ func (l *Line) name() string {
 		name += " " + c.Name
 	}
 	return name
-}
-
-// flagOwner returns the name of the command whose flags are being parsed. Before the last word of a command, they are
-// the program's.
-func (l *Line) flagOwner() string {
-	if len(l.Path) > 0 && l.Path[len(l.Path)-1].Subcommands != nil {
-		return "rowel"
-	}
-	return l.name()
 }
 
 // errorPrefix returns the prefix of error messages, such as "node drain: ", or "" without a command.

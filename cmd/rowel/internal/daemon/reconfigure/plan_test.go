@@ -312,6 +312,9 @@ func walkKeys(key string, value reflect.Value, visit func(string, reflect.Value)
 		}
 	case value.Kind() == reflect.Struct:
 		for field, member := range value.Fields() {
+			if field.Tag.Get("hcl") == "-" { // a retired key
+				continue
+			}
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 			walkKeys(strings.TrimPrefix(key+"."+name, "."), member, visit)
 		}

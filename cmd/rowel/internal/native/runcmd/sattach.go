@@ -34,7 +34,7 @@ func Sattach() *cli.Command {
 tasks that read srun's. Output that tasks write to per-task files is not shown. An interrupt detaches; the step
 goes on. The step never waits for sattach: output that is read too slowly is skipped with a warning.`,
 			`rowel sattach --label 7.0`,
-			"N the step's exit code", "1 the step is not running, or it succeeded and output was skipped", command.ExitUsage, command.ExitUnavailable),
+			"N the step's exit code", "1 usage error, or the step is not running, or it succeeded and output was skipped", command.ExitUnavailable),
 		Flags: remote.Flags(
 			filter("input-filter", "send standard input to this task"),
 			filter("output-filter", "print standard output of this task"),

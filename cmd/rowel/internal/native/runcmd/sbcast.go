@@ -38,8 +38,8 @@ SBCAST_FORCE, SBCAST_PRESERVE, SBCAST_COMPRESS, SBCAST_SEND_LIBS, SBCAST_EXCLUDE
 defaults of their options.`,
 			`rowel sbcast model.bin /tmp/model.bin
 			rowel sbcast -f -p -j 7 solver /scratch/`,
-			command.ExitDone, "1 the copy failed on at least one node", command.ExitUsage,
-			"65 SOURCE cannot be read", command.ExitUnavailable),
+			command.ExitDone, "1 usage error, SOURCE cannot be read, or the copy failed on at least one node",
+			command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.BoolFlag{Name: "force", Aliases: []string{"f"}, Usage: "replace DEST if it exists"},
 			&cli.BoolFlag{Name: "preserve", Aliases: []string{"p"}, Usage: "keep the modification and access times"},

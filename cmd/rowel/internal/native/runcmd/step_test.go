@@ -43,6 +43,6 @@ func TestRunInsideAJobRefusesWhatTheJobDoesNotHave(t *testing.T) {
 	rowel.Run(t, "run", "-n5", "true").Fails(t, 1, "5 tasks need 5 CPUs on node n1, where the job has 4")
 	rowel.Run(t, "run", "-N2", "-n2", "true").Fails(t, 1, "the step needs 2 nodes, and can use 1")
 	rowel.Run(t, "run", "-o", "/etc/passwd/out", "true").Fails(t, 65, "--output: open /etc/passwd/out")
-	rowel.Run(t, "run", "/missing").Fails(t, 65, "start task 0")
+	rowel.Run(t, "run", "/missing").Fails(t, 2, "start task 0")
 	rowel.Run(t, "run", "--mpi=pmix", "true").Fails(t, 1, "the job has no step manager")
 }

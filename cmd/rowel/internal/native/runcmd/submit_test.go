@@ -32,7 +32,7 @@ func submission(t *testing.T, f *clitest.FakeAPI) core.Submission {
 func TestSubmissionIsOnlyTested(t *testing.T) {
 	f := rowel.NewFakeAPI(t)
 	got := f.Run(t, "sbatch", "--test-only", "--wrap", "true")
-	if want := "submit: Job 8 to start at 2026-12-01T13:00:00 using 8 processors on nodes n[10,12] in partition main\n"; got.Stderr != want || got.Stdout != "" || got.Code != 0 {
+	if want := "sbatch: Job 8 to start at 2026-12-01T13:00:00 using 8 processors on nodes n[10,12] in partition main\n"; got.Stderr != want || got.Stdout != "" || got.Code != 0 {
 		t.Errorf("got %+v", got)
 	}
 	if len(f.Submitted) > 0 {

@@ -21,24 +21,18 @@ user "bob" {
 }
 `
 
-// site is a cluster whose specification was applied at a feature level, with its export.
+// site is a cluster whose specification was applied, with its export.
 type site struct {
 	*clitest.FakeAPI
 	t        *testing.T
 	exported string
 }
 
-func newSite(t *testing.T, level uint32) *site {
+func newSite(t *testing.T) *site {
 	s := &site{FakeAPI: rowel.NewFakeAPI(t), t: t}
-	s.reach(level)
 	s.applyText(siteSpec).OK(t)
 	s.exported = s.Run(t, "export").OK(t)
 	return s
-}
-
-func (s *site) reach(level uint32) {
-	defer s.Lock()()
-	s.Level = level
 }
 
 func (s *site) applyText(text string, flags ...string) clitest.Result {
@@ -54,7 +48,7 @@ func (s *site) refuses(text, says string, flags ...string) {
 }
 
 func TestEmptySpecificationRemovesNothing(t *testing.T) {
-	s := newSite(t, 6)
+	s := newSite(t)
 	for _, text := range []string{"", "\n", " \t\r\n", "\ufeff", "# nothing\n", "/* no */ // block", "{}", "{ }\n"} {
 		for _, flags := range [][]string{nil, {"--dry-run"}, {"--only=user"}, {"--except=partition"}} {
 			s.refuses(text, "is empty", flags...)
@@ -69,7 +63,7 @@ func TestEmptySpecificationRemovesNothing(t *testing.T) {
 
 func TestTruncatedExportRemovesNothing(t *testing.T) {
 	testenv.Slow(t)
-	s := newSite(t, 6)
+	s := newSite(t)
 	for size := range strings.LastIndex(s.exported, "}") {
 		s.refuses(s.exported[:size], "spec.hcl")
 	}
@@ -85,27 +79,11 @@ func TestCompleteFilesRemoveBlocks(t *testing.T) {
 		from := strings.Index(text, `user "bob"`)
 		return text[:from] + text[from+strings.Index(text[from:], "\n}\n")+3:]
 	}
-	for _, level := range []uint32{5, 6} {
-		exported := newSite(t, level).exported
-		for _, text := range []string{withoutBob(exported), withoutBob(exported) + `qos "new" {}`, withoutBob(siteSpec), `partition "main" {}`} {
-			s := newSite(t, level)
-			if s.applyText(text).OK(t); strings.Contains(s.Run(t, "export").OK(t), "bob") {
-				t.Errorf("level %d: %q does not remove bob", level, text)
-			}
+	exported := newSite(t).exported
+	for _, text := range []string{withoutBob(exported), withoutBob(exported) + `qos "new" {}`, withoutBob(siteSpec), `partition "main" {}`} {
+		s := newSite(t)
+		if s.applyText(text).OK(t); strings.Contains(s.Run(t, "export").OK(t), "bob") {
+			t.Errorf("%q does not remove bob", text)
 		}
-	}
-}
-
-func TestUpgradeLeavesTheExportAsItWas(t *testing.T) {
-	s := newSite(t, 5)
-	s.reach(6)
-	cut, _, _ := strings.Cut(s.exported, `user "ann"`)
-	s.refuses(cut, "seems to be truncated") // which also compares the exports
-	if strings.Contains(s.exported, "#") {
-		t.Errorf("the export has a comment:\n%s", s.exported)
-	}
-	s.applyText(siteSpec + `qos "new" {}`).OK(t)
-	if got := s.Run(t, "export").OK(t); !strings.HasSuffix(got, "# End of the specification.\n") {
-		t.Errorf("after a change the export is\n%s", got)
 	}
 }

@@ -47,7 +47,7 @@ func Command(now command.Clock) *cli.Command {
 The default is your jobs since midnight, or all users' jobs for root. A job's line includes the usage of its steps.`,
 			`rowel sacct -j 7 --format=jobid,state%20,elapsed,nodelist
 			rowel sacct -S now-2days -s FAILED -n -P -o jobid,exitcode`,
-			command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+			command.ExitDone, command.ExitSlurmFailed, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat(
 			selectionFlags(), conditionFlags(), outputFlags(), slurmcli.DocumentFlags(), slurmcli.ClusterFlags(),
 		)...),
@@ -102,7 +102,7 @@ func run(c *cli.Context, now time.Time) error {
 		if err != nil {
 			return err
 		}
-		options.Cluster, options.Strict = settings.Name(), settings.Strict
+		options.Cluster = settings.Name()
 		jobs, err := q.fetch(c.Context, from, options, func(text string) { command.Warn(c.App.ErrWriter, text) })
 		if c.Bool("verbose") {
 			fmt.Fprintf(c.App.ErrWriter, "%s: time window: %s\n", command.Name(c), q.window.format(now))

@@ -35,7 +35,7 @@ docs/administration.md lists the settings, and who can change them.`,
 			`rowel sacctmgr show association tree format=account,user,share,grptres
 			rowel sacctmgr -nP show user alice withassoc format=account,qos
 			rowel sacctmgr -i add account biology Fairshare=10 GrpTRES=cpu=64`,
-			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			command.ExitDone, command.ExitSlurmFailed, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat(slurmcli.ReportFlags(), []cli.Flag{
 			&cli.BoolFlag{Name: "noheader", Aliases: []string{"n"}, Usage: "print no header"},
 			&cli.BoolFlag{Name: "associations", Aliases: []string{"s"}, Usage: "the same as withassoc"},

@@ -104,26 +104,23 @@ func TestPartsOfNodesAreNotReservedTwice(t *testing.T) {
 	}
 }
 
-func TestStrictModeRefusesCoresAsSlurmDoes(t *testing.T) {
-	for _, strict := range []bool{false, true} {
-		b := sizedSite()
-		b.spec.Slurm.Strict = strict
-		for _, step := range []struct {
-			name, line string
-			refused    bool // in strict mode
-		}{
-			{"down", "Users=root Start=18:00 Duration=60 Nodes=n4 Flags=MAINT", false},
-			{"into", "Users=daemon Start=now Duration=600 Nodes=n4 CoreCnt=2", false},
-			{"beside", "Users=daemon Start=now Duration=60 Nodes=n1 CoreCnt=2", false},
-			{"beside", "Flags+=MAGNETIC", true},
-			{"user", "Users=no-such-user Start=now+1day Duration=60 Nodes=n1", true},
-			{"group", "Groups=no-such-group Start=now+2days Duration=60 Nodes=n1", true},
-		} {
-			next := &booking{inventory: b.inventory, jobs: b.jobs}
-			next.before, _ = b.takeOut(step.name)
-			if err := next.book(step.name, assignments(step.line)); (err != nil) != (strict && step.refused) {
-				t.Errorf("strict=%v, %s: %v", strict, step.line, err)
-			}
+func TestReservationRefusesCoresAsSlurmDoes(t *testing.T) {
+	b := sizedSite()
+	for _, step := range []struct {
+		name, line string
+		refused    bool
+	}{
+		{"down", "Users=root Start=18:00 Duration=60 Nodes=n4 Flags=MAINT", false},
+		{"into", "Users=daemon Start=now Duration=600 Nodes=n4 CoreCnt=2", false},
+		{"beside", "Users=daemon Start=now Duration=60 Nodes=n1 CoreCnt=2", false},
+		{"beside", "Flags+=MAGNETIC", true},
+		{"user", "Users=no-such-user Start=now+1day Duration=60 Nodes=n1", true},
+		{"group", "Groups=no-such-group Start=now+2days Duration=60 Nodes=n1", true},
+	} {
+		next := &booking{inventory: b.inventory, jobs: b.jobs}
+		next.before, _ = b.takeOut(step.name)
+		if err := next.book(step.name, assignments(step.line)); (err != nil) != step.refused {
+			t.Errorf("%s: %v", step.line, err)
 		}
 	}
 }

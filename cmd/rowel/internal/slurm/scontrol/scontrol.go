@@ -34,7 +34,7 @@ standard input. Keywords may be abbreviated and in any case. docs/slurm.md lists
 			rowel scontrol update JobId=7 TimeLimit=2:00:00
 			rowel scontrol update NodeName=n1 State=DRAIN Reason="new fan"
 			rowel scontrol update PartitionName=gpu State=DOWN`,
-			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			command.ExitDone, command.ExitSlurmFailed, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat([]cli.Flag{
 			&cli.BoolFlag{Name: "oneliner", Aliases: []string{"o"}, Usage: "print each record on one line"},
 			&cli.BoolFlag{
@@ -163,7 +163,7 @@ func (s *session) native(words ...string) error {
 		}
 	}
 	s.trace(words...)
-	for _, name := range []string{"address", "patience"} {
+	for _, name := range []string{"address", "retry-timeout"} {
 		if s.IsSet(name) {
 			words = append(words, fmt.Sprintf("--%s=%v", name, s.Value(name)))
 		}

@@ -34,7 +34,7 @@ func Command() *cli.Command {
 		Usage:     "manage a table of recurring jobs as Slurm does",
 		ArgsUsage: "[FILE|-]",
 		Description: command.Manual("Replaces your table with FILE or standard input; on a terminal, edits it. See docs/scrontab.md.",
-			"rowel scrontab -r", command.ExitDone, "1 there is no table, or it was refused", command.ExitUsage, command.ExitUnavailable),
+			"rowel scrontab -r", command.ExitDone, "1 usage error, or there is no table, or it was refused", command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.BoolFlag{Name: "edit", Aliases: []string{"e"}, Usage: "edit the table with $VISUAL, $EDITOR or vi"},
 			&cli.BoolFlag{Name: "list", Aliases: []string{"l"}, Usage: "print the table"},

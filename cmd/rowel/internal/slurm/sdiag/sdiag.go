@@ -29,7 +29,7 @@ func Command(now command.Clock) *cli.Command {
 		Usage:    "show the leader's job, scheduler and API counters, as Slurm does",
 		Description: command.Manual(`Prints the leader's counters since its process started, or since --reset.
 Rowel has one scheduling cycle, shown as the main one, so the figures of backfilling and of Slurm's agent threads are 0.`,
-			"rowel sdiag --sort-by-time", command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+			"rowel sdiag --sort-by-time", command.ExitDone, command.ExitSlurmFailed, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat([]cli.Flag{
 			&cli.BoolFlag{Name: "all", Aliases: []string{"a"}, Usage: "print all counters (the default)"},
 			&cli.BoolFlag{Name: "no-trunc", Usage: "do not truncate output (the default)"},

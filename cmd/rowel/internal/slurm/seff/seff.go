@@ -32,7 +32,7 @@ func Command(now command.Clock) *cli.Command {
 		ArgsUsage: "JOB",
 		Description: command.Manual(`Compares the CPU time and peak memory of a job with its allocation.
 The memory is that of its batch script or of its largest step, whichever is higher.`,
-			"rowel seff 7", command.ExitDone, "2 the job does not exist", command.ExitUsage, command.ExitUnavailable),
+			"rowel seff 7", command.ExitDone, command.ExitSlurmFailed, "2 the job does not exist", command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.BoolFlag{Name: "debug", Aliases: []string{"d"}, Usage: "first print the figures in seconds and KiB"},
 			&cli.BoolFlag{Name: "archive", Usage: "read the PostgreSQL archive"},

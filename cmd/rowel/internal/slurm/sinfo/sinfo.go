@@ -41,7 +41,7 @@ func Command(now command.Clock) *cli.Command {
 		Usage:    "list partitions and their nodes, as Slurm does",
 		Description: command.Manual("Lists nodes by partition. Nodes that are equal in the displayed fields share a line.",
 			`rowel sinfo -p main -t idle
-			rowel sinfo -h -N -o "%N %t %C"`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+			rowel sinfo -h -N -o "%N %t %C"`, command.ExitDone, command.ExitSlurmFailed, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat(flags(), slurmcli.DocumentFlags(), slurmcli.ClusterFlags())...),
 		Action: func(c *cli.Context) error {
 			if c.NArg() > 0 { // Slurm ignores arguments, and scripts pass some

@@ -38,7 +38,7 @@ func Command(now command.Clock) *cli.Command {
 squeue. --states=all includes recently finished jobs. --helpformat lists the fields.`,
 			`rowel squeue -u alice -o "%i %T %R"
 			rowel squeue -h -t PENDING -O jobid:8,name:20`,
-			command.ExitDone, "1 --jobs names a single job, and it is unknown", command.ExitUsage, command.ExitUnavailable),
+			command.ExitDone, "1 usage error, or --jobs names a single job, and it is unknown", command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat(filterFlags(), outputFlags(), slurmcli.DocumentFlags(),
 			slurmcli.ClusterFlags())...),
 		Action: func(c *cli.Context) error {

@@ -40,7 +40,7 @@ The period is whole hours, by default yesterday.
 Without arguments it reads requests from standard input. docs/accounting.md lists the options.`,
 			`rowel sreport -t hours cluster AccountUtilizationByUser start=now-30days end=now tree
 			rowel sreport -T gres/gpu user top start=now-7days end=now`,
-			command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+			command.ExitDone, command.ExitSlurmFailed, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat(slurmcli.ReportFlags(), []cli.Flag{
 			&cli.BoolFlag{Name: "noheader", Aliases: []string{"n"}, Usage: "print no header"},
 			&cli.StringFlag{

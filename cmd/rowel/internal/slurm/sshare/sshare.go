@@ -48,7 +48,7 @@ func Command() *cli.Command {
 		Usage:    "list fair-share values and usage, as Slurm does",
 		Description: command.Manual("Lists the accounts with their shares and usage, and your own usage in each.",
 			`rowel sshare -a
-			rowel sshare -n -P -u alice -o account,fairshare`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+			rowel sshare -n -P -u alice -o account,fairshare`, command.ExitDone, command.ExitSlurmFailed, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat([]cli.Flag{
 			&cli.StringSliceFlag{Name: "accounts", Aliases: []string{"A", "account"}, Usage: "`NAMES` only these accounts (default: no filter)"},
 			&cli.StringSliceFlag{Name: "users", Aliases: []string{"u", "user"}, Usage: "`NAMES` list these users (default: you)"},

@@ -43,7 +43,7 @@ func Command() *cli.Command {
 		Description: command.Manual(`Shows what the tasks of running steps have used so far. A job without a step stands for
 its lowest running step, or for its batch script if it has none. A step that is not running gives a warning.`,
 			`rowel sstat -a -j 7
-			rowel sstat -n -P -o jobid,maxrss,avecpu 7.batch`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+			rowel sstat -n -P -o jobid,maxrss,avecpu 7.batch`, command.ExitDone, command.ExitSlurmFailed, command.ExitUnavailable),
 		Flags: remote.Flags(append(slurmcli.ReportFlags(),
 			&cli.StringSliceFlag{
 				Name: "jobs", Aliases: []string{"j"},
