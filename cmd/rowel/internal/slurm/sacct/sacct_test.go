@@ -15,28 +15,31 @@ func TestSacctPrintsFields(t *testing.T) {
 	f.WantOutput(t, "sacct -a", `JobID           JobName  Partition    Account  AllocCPUS      State ExitCode 
 ------------ ---------- ---------- ---------- ---------- ---------- -------- 
 7                 train       main                     8    RUNNING      0:0 
+7.batch           batch                                4    RUNNING      0:0 
 20                a|b?c       main                     8 CANCELLED+     0:15 
+20.batch          batch                                4  CANCELLED     0:15 
 12_3              sweep       main                    64     FAILED      0:9 
+12_3.batch        batch                               64  CANCELLED      0:9 
 12_[4-7%2]        sweep       main                     0    PENDING      0:0 
 `)
 	for options, want := range map[string]string{
-		"-P -j 12_3 -o jobid,state,elapsed":                   "12_3|FAILED|00:00:42\n",
-		"-j 7 --format=jobname%3,state%-9":                    "tr+ RUNNING   \n",
-		"-j 20 -o uid,end%4":                                  "1234567 " + clitest.Now.Local().Format("2006") + " \n",
-		"-b -j 7":                                             "7               RUNNING      0:0 \n",
-		"-P -j 7 -o ntasks,alloctres":                         "4|billing=8,cpu=8,gres/gpu:a100=3,gres/gpu=3,mem=4G,node=2\n",
+		"-P -j 12_3 -o jobid,state,elapsed":                   "12_3|FAILED|00:00:42\n12_3.batch|CANCELLED|00:00:42\n",
+		"-X -j 7 --format=jobname%3,state%-9":                 "tr+ RUNNING   \n",
+		"-X -j 20 -o uid,end%4":                               "1234567 " + clitest.Now.Local().Format("2006") + " \n",
+		"-X -b -j 7":                                          "7               RUNNING      0:0 \n",
+		"-P -j 7 -o ntasks,alloctres":                         "|billing=8,cpu=8,gres/gpu:a100=3,gres/gpu=3,mem=4G,node=2\n1|cpu=4,gres/gpu=1,mem=2G,node=1\n",
 		"-P -j 12_5 -o allocnodes,alloctres,planned,resvcpur": "0||00:01:00|3840\n",
 		"-P -j 12_5 --array -o jobid":                         "12_5\n",
-		"-P -j 20 -o jobname,comment,state":                   "a_b?c|x,y?|CANCELLED by 1234567\n",
-		"-p -j 20 --delimiter=, -o jobname,comment":           "a|b?c,x_y?,\n",
-		"-P -j 20 -o maxrss,reqmem,cluster":                   "1048576K|4G|rowel\n",
-		"-P -j 20 -o maxrss,reqmem --units=T":                 "0.00T|0.00T\n",
-		"-P -j 20 -o maxrss,reqmem --noconvert":               "1073741824|4096M\n",
+		"-XP -j 20 -o jobname,comment,state":                  "a_b?c|x,y?|CANCELLED by 1234567\n",
+		"-Xp -j 20 --delimiter=, -o jobname,comment":          "a|b?c,x_y?,\n",
+		"-P -j 20 -o maxrss,reqmem,cluster":                   "|4G|rowel\n1048576K||rowel\n",
+		"-P -j 20 -o maxrss,reqmem --units=T":                 "|0.00T\n0.00T|\n",
+		"-P -j 20 -o maxrss,reqmem --noconvert":               "|4096M\n1073741824|\n",
 		"-P -j 20.batch -o jobid,averss":                      "20.batch|1048576K\n",
 		"-P -j 20.extern":                                     "",
-		"-P -j 7 -o stdout":                                   "slurm-%j.out\n",
-		"-P -j 7 -o stdout,stdin --expand-patterns":           "/home/alice/slurm-7.out|/dev/null\n",
-		"-P -j 7 -T -S now-30minutes -E now-60 -o elapsed":    "00:29:00\n",
+		"-XP -j 7 -o stdout":                                  "slurm-%j.out\n",
+		"-XP -j 7 -o stdout,stdin --expand-patterns":          "/home/alice/slurm-7.out|/dev/null\n",
+		"-P -j 7 -T -S now-30minutes -E now-60 -o elapsed":    "00:29:00\n00:29:00\n",
 		"-B -j 7,20":      "#!/bin/sh\n\nNONE\n",
 		"--env-vars -j 7": "A=1\nB=2\n\n",
 	} {
@@ -44,7 +47,7 @@ func TestSacctPrintsFields(t *testing.T) {
 	}
 	t.Setenv("SLURM_TIME_FORMAT", "%s")
 	t.Setenv("SACCT_FORMAT", "end")
-	f.WantOutput(t, "sacct -P -j 7,20", fmt.Sprintf("End\nUnknown\n%d\n", clitest.Now.Unix()))
+	f.WantOutput(t, "sacct -XP -j 7,20", fmt.Sprintf("End\nUnknown\n%d\n", clitest.Now.Unix()))
 }
 
 func TestSacctSelectsJobs(t *testing.T) {
@@ -116,14 +119,14 @@ func TestSacctAnswersTools(t *testing.T) {
 			"--endtime now --name run": "7|RUNNING\n20|CANCELLED by 1234567\n13|FAILED\n12|PENDING\n",
 		"sacct -j 20.0 --format=Reason --noheader": "",
 		// submitit
-		"sacct -o JobID,State,NodeList --parsable2 -j 7 -j 12": "JobID|State|NodeList\n7|RUNNING|n[1-2]\n" +
-			"12_3|FAILED|n1\n12_[4-7%2]|PENDING|None assigned\n",
+		"sacct -o JobID,State,NodeList --parsable2 -j 7 -j 12": "JobID|State|NodeList\n7|RUNNING|n[1-2]\n7.batch|RUNNING|n1\n" +
+			"12_3|FAILED|n1\n12_3.batch|CANCELLED|n1\n12_[4-7%2]|PENDING|None assigned\n",
 		// Toil
-		"sacct -n -j 7,13 --format JobIDRaw,State,ExitCode -P -S 1970-01-01": "7|RUNNING|0:0\n13|FAILED|0:9\n",
+		"sacct -n -j 7,13 --format JobIDRaw,State,ExitCode -P -S 1970-01-01": "7|RUNNING|0:0\n7.batch|RUNNING|0:0\n13|FAILED|0:9\n13.batch|CANCELLED|0:9\n",
 		// Parsl
 		"sacct -X --noheader --format=jobid,state%20 --job 7": "7                         RUNNING \n",
 		// prometheus-slurm-exporter
-		"sacct -a -X --format=Allocgres --state=RUNNING --noheader --parsable2": "gpu:a100:3\n",
+		"sacct -a -X --format=Allocgres --state=RUNNING --noheader --parsable2": "gpu:a100:3\n\n", // job 20 ends at this moment
 	} {
 		f.WantOutput(t, line, want)
 	}
@@ -140,8 +143,8 @@ func TestSacctAnswersTools(t *testing.T) {
 	// Open OnDemand
 	out := f.Run(t, "sacct", "-P", "--delimiter", "\x1f", "-n", "--units", "G", "--allocations", "-o",
 		"User,Group,JobId,JobName,Elapsed,ReqMem,AllocCPUS,ReqCPUS,Timelimit,State,TotalCPU,MaxRSS,Partition,"+
-			"Submit,Start,End,ReqTRES", "--state", "CA,CD", "-S", "2020-01-01").OK(t)
-	const want = "20 a|b?c 01:00:05 4G 8 8 01:30:00 CANCELLED by 1234567 02:00:00 1G main"
+			"Submit,Start,End,ReqTRES", "--state", "CA,CD", "-S", "2020-01-01", "-E", "now").OK(t)
+	const want = "20 a|b?c 01:00:05 4G 8 8 01:30:00 CANCELLED by 1234567 02:00:00  main"
 	if values := strings.Split(out, "\x1f"); len(values) != 17 || strings.Join(values[2:13], " ") != want {
 		t.Errorf("Open OnDemand reads %q", values)
 	}

@@ -99,6 +99,6 @@ func TestSacctmgrRefusesByName(t *testing.T) {
 		"show assoc ann":            `invalid condition "ann"`,
 		"show user format=colour":   `Invalid field requested: "colour"`,
 	} {
-		rowel.Run(t, strings.Fields("sacctmgr "+line)...).Fails(t, 1, message)
+		rowel.Run(t, strings.Fields("sacctmgr "+line)...).Fails(t, core.ExitFailure, message)
 	}
 }

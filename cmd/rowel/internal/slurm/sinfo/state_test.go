@@ -16,7 +16,7 @@ func FuzzParseStateTest(f *testing.F) {
 		}
 		negation, err := parseStateTest("~" + text)
 		single := !strings.ContainsAny(text, "&+")
-		if err == nil && single && holds(state(bits), true) == negation(state(bits), true) {
+		if err == nil && single && holds(state(bits)) == negation(state(bits)) {
 			t.Errorf("%q and its negation agree on %b", text, bits)
 		}
 	})
