@@ -102,6 +102,7 @@ func TestLimitsAndFlagsSurviveLoadAndDump(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", line, err)
 		}
+		spec.Jobs.DenyOnLimit = new(true) // otherwise a dump omits -DenyOnLimit
 		if dump := string(formatDump(newDatabase(spec, nil, false))); !strings.Contains(dump, line) {
 			t.Errorf("%s\nbecomes\n%s", line, dump)
 		}

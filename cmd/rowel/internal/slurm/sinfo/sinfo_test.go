@@ -71,7 +71,7 @@ func TestSinfoRejectsInvalidOptions(t *testing.T) {
 		"-t blue": `Bad state string: "blue"`, "-o %y": "unknown format letter", "-O colour": `unknown field "colour"`,
 		"-S y": "unknown sort key", "-n n[": "--nodes",
 	} {
-		rowel.Run(t, strings.Fields("sinfo "+options)...).Fails(t, 1, message)
+		rowel.Run(t, strings.Fields("sinfo "+options)...).Fails(t, core.ExitFailure, message)
 	}
 }
 
