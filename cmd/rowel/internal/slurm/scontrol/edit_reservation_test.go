@@ -48,11 +48,11 @@ func TestReservationIsShownAndAcceptedBack(t *testing.T) {
 		"NodeCnt=1 Flags=static_alloc,flex":    "Flags=FLEX,SPEC_NODES",
 		"Nodes=n4 Flags=weekday,magnetic":      "Flags=WEEKDAY,MAGNETIC,SPEC_NODES",
 		"Nodes=n4 Users= Users=-a,-b":          "Users=-a,-b",
-		"Nodes=n4 Users= Groups=lab":           "Users=(null) Groups=lab",
+		"Nodes=n4 Users= Groups=root":          "Users=(null) Groups=root",
 		"Nodes=ALL Flags=maint,ignore_jobs":    "Nodes=n[1-4] Flags=MAINT,IGNORE_JOBS,SPEC_NODES,ALL_NODES",
 	} {
 		b, again := sizedSite(), sizedSite()
-		if err := b.book("r", assignments("Users=a Start=now Duration=60 "+line)); err != nil {
+		if err := b.book("r", assignments("Users=root Start=now Duration=60 "+line)); err != nil {
 			t.Errorf("%s: %v", line, err)
 			continue
 		}
@@ -88,7 +88,7 @@ func TestPartsOfNodesAreNotReservedTwice(t *testing.T) {
 	} {
 		next := &booking{inventory: b.inventory, jobs: b.jobs}
 		before := b.spec.Reservations
-		err := next.book(fmt.Sprint("r", i), assignments("Users=a Start=now Duration=60 "+step[0]))
+		err := next.book(fmt.Sprint("r", i), assignments("Users=root Start=now Duration=60 "+step[0]))
 		if err != nil {
 			b.spec.Reservations = before
 		}

@@ -47,8 +47,8 @@ func TestNodesOfANewReservation(t *testing.T) {
 		"Nodes=n3 Start=14:30 Flags=overlap": "n3",
 	} {
 		b := smallSite()
-		err := b.book("", assignments("Users=a Start=now Duration=60 "+line))
-		if err == nil && (b.r.Nodes != want || b.r.Name != "a_1") || err != nil && !strings.Contains(err.Error(), want) {
+		err := b.book("", assignments("Users=root Start=now Duration=60 "+line))
+		if err == nil && (b.r.Nodes != want || b.r.Name != "root_1") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %+v, %v", line, b.r, err)
 		}
 	}
@@ -72,7 +72,7 @@ func TestFeaturesOfSomeNodesLeaveTheOthers(t *testing.T) {
 }
 
 func FuzzEdits(f *testing.F) {
-	f.Add("Users=a Start=now Duration+=5 Nodes-=n1 NodeCnt=1 Flags=daily,-maint")
+	f.Add("Users=root Start=now Duration+=5 Nodes-=n1 NodeCnt=1 Flags=daily,-maint")
 	f.Add("JobDefaults=DefCpuPerGPU=2 Shared=force:2 TRESB=mem=1G AllowQ=ALL")
 	f.Fuzz(func(t *testing.T, line string) {
 		v, b := smallSite().inventory, smallSite()

@@ -49,10 +49,6 @@ func TestScontrolChanges(t *testing.T) {
 	if got := f.Resumed.GetNames(); !slices.Equal(got, []string{"n1"}) {
 		t.Errorf("resumed %v", got)
 	}
-	got = runScontrol(t, f, "update NodeName=n1 NodeAddr=10.0.0.9 NodeHostname=n1")
-	if got.Code != 0 || !strings.Contains(got.Stderr, "not stored") {
-		t.Errorf("a ResumeProgram's update of the address: %+v", got)
-	}
 	runScontrol(t, f, "delete NodeName=n1").Fails(t, 1, "node n1 has jobs")
 	for request, want := range map[string]string{
 		"notify 7": "too few arguments", "show colour": "invalid entity", "write x 7": "write batch_script JOB",

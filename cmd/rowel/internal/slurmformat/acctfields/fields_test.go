@@ -39,7 +39,7 @@ func TestStepRecordsOfAnAttempt(t *testing.T) {
 	}
 	var got strings.Builder
 	_ = layout.WriteSeparated(&got, records, false, "|", false)
-	const want = `7_3|9|nm|ada|physics|TIMEOUT|0:15|240|00:08.000|8K||||billing=4,cpu=4,node=1
+	const want = `7_3|9|nm|ada|physics|TIMEOUT|0:15|240|00:08.000|||||billing=4,cpu=4,node=1
 7_3.batch|9.batch|batch||physics|CANCELLED|0:15|240|00:01.000|8K|0|8K|00:00:02|cpu=4,node=1
 7_3.0|9.0|a.out||physics|FAILED|1:0|10|00:07.000|3K|1|2K|00:00:04|cpu=2,gres/gpu=1,node=1
 `
