@@ -48,11 +48,11 @@ func TestReservationIsShownAndAcceptedBack(t *testing.T) {
 		"NodeCnt=1 Flags=static_alloc,flex":    "Flags=FLEX,SPEC_NODES",
 		"Nodes=n4 Flags=weekday,magnetic":      "Flags=WEEKDAY,MAGNETIC,SPEC_NODES",
 		"Nodes=n4 Users= Users=-a,-b":          "Users=-a,-b",
-		"Nodes=n4 Users= Groups=lab":           "Users=(null) Groups=lab",
+		"Nodes=n4 Users= Groups=root":          "Users=(null) Groups=root",
 		"Nodes=ALL Flags=maint,ignore_jobs":    "Nodes=n[1-4] Flags=MAINT,IGNORE_JOBS,SPEC_NODES,ALL_NODES",
 	} {
 		b, again := sizedSite(), sizedSite()
-		if err := b.book("r", assignments("Users=a Start=now Duration=60 "+line)); err != nil {
+		if err := b.book("r", assignments("Users=root Start=now Duration=60 "+line)); err != nil {
 			t.Errorf("%s: %v", line, err)
 			continue
 		}
@@ -88,7 +88,7 @@ func TestPartsOfNodesAreNotReservedTwice(t *testing.T) {
 	} {
 		next := &booking{inventory: b.inventory, jobs: b.jobs}
 		before := b.spec.Reservations
-		err := next.book(fmt.Sprint("r", i), assignments("Users=a Start=now Duration=60 "+step[0]))
+		err := next.book(fmt.Sprint("r", i), assignments("Users=root Start=now Duration=60 "+step[0]))
 		if err != nil {
 			b.spec.Reservations = before
 		}
@@ -104,26 +104,23 @@ func TestPartsOfNodesAreNotReservedTwice(t *testing.T) {
 	}
 }
 
-func TestStrictModeRefusesCoresAsSlurmDoes(t *testing.T) {
-	for _, strict := range []bool{false, true} {
-		b := sizedSite()
-		b.spec.Slurm.Strict = strict
-		for _, step := range []struct {
-			name, line string
-			refused    bool // in strict mode
-		}{
-			{"down", "Users=root Start=18:00 Duration=60 Nodes=n4 Flags=MAINT", false},
-			{"into", "Users=daemon Start=now Duration=600 Nodes=n4 CoreCnt=2", false},
-			{"beside", "Users=daemon Start=now Duration=60 Nodes=n1 CoreCnt=2", false},
-			{"beside", "Flags+=MAGNETIC", true},
-			{"user", "Users=no-such-user Start=now+1day Duration=60 Nodes=n1", true},
-			{"group", "Groups=no-such-group Start=now+2days Duration=60 Nodes=n1", true},
-		} {
-			next := &booking{inventory: b.inventory, jobs: b.jobs}
-			next.before, _ = b.takeOut(step.name)
-			if err := next.book(step.name, assignments(step.line)); (err != nil) != (strict && step.refused) {
-				t.Errorf("strict=%v, %s: %v", strict, step.line, err)
-			}
+func TestReservationRefusesCoresAsSlurmDoes(t *testing.T) {
+	b := sizedSite()
+	for _, step := range []struct {
+		name, line string
+		refused    bool
+	}{
+		{"down", "Users=root Start=18:00 Duration=60 Nodes=n4 Flags=MAINT", false},
+		{"into", "Users=daemon Start=now Duration=600 Nodes=n4 CoreCnt=2", false},
+		{"beside", "Users=daemon Start=now Duration=60 Nodes=n1 CoreCnt=2", false},
+		{"beside", "Flags+=MAGNETIC", true},
+		{"user", "Users=no-such-user Start=now+1day Duration=60 Nodes=n1", true},
+		{"group", "Groups=no-such-group Start=now+2days Duration=60 Nodes=n1", true},
+	} {
+		next := &booking{inventory: b.inventory, jobs: b.jobs}
+		next.before, _ = b.takeOut(step.name)
+		if err := next.book(step.name, assignments(step.line)); (err != nil) != step.refused {
+			t.Errorf("%s: %v", step.line, err)
 		}
 	}
 }
