@@ -93,7 +93,7 @@ func TestWhichAllocationsAreRefusedAtSubmission(t *testing.T) {
 		"another type":              {four, ask(wanting("gpu:1")), nodesOf("gpu:v100:1", 8), ""},
 	} {
 		c.job.Name = "j"
-		expect(t, rule, core.CodeOf(ruled(t, c.spec).CheckAllocation(*c.job, slices.Values(c.nodes))), c.want)
+		expect(t, rule, core.CodeOf(denying(t, c.spec).CheckAllocation(*c.job, slices.Values(c.nodes))), c.want)
 	}
 }
 

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -100,4 +101,12 @@ func runningJob(id core.JobID, spec *core.JobSpec, cpus uint32) *core.Job {
 	job := pendingJob(id, spec)
 	job.State, job.StartedAt, job.Placements = core.JobRunning, noon, []core.Placement{{Node: "n1", Resources: core.Resources{CPUs: cpus}}}
 	return job
+}
+
+// denying is ruled for a site that refuses jobs above a limit, unless the members say otherwise.
+func denying(t *testing.T, members string) *Rules {
+	t.Helper()
+	spec := *ruled(t, members).Spec()
+	spec.Jobs.DenyOnLimit = cmp.Or(spec.Jobs.DenyOnLimit, new(true))
+	return New(&spec)
 }

@@ -92,14 +92,13 @@ func TestWhatOneJobMayAskFor(t *testing.T) {
 		"a partition that is down":    {cpu(`"state":"down"`), ask(), "partition_down", ""},
 		"an inactive partition":       {cpu(`"state":"inactive"`), ask(), "partition_inactive", "partition_closed"},
 	} {
-		class := ruled(t, c.spec).Class(KeyOf(c.job))
+		class := denying(t, c.spec).Class(KeyOf(c.job))
 		expect(t, rule+", pending", class.Standing(c.job, c.job.Nodes).Coded.Code(), c.pending)
 		expect(t, rule+", at submission", core.CodeOf(class.Admit(c.job)), c.refused)
 	}
 }
 
 func TestDefaultTimeLimit(t *testing.T) {
-	const slurm = `,"jobs":{"slurm_time_limits":true}`
 	wall := func(limit string) string { return `"limits":{"per_job":{"wall":"` + limit + `"}}` }
 	for rule, c := range map[string]struct {
 		spec string
@@ -108,11 +107,10 @@ func TestDefaultTimeLimit(t *testing.T) {
 		"none":                     {"", core.Unlimited},
 		"the partition's maximum":  {cpu(`"max_time":"3h"`), 3 * time.Hour},
 		"its default comes first":  {cpu(`"max_time":"3h","time_limit":"2h"`), 2 * time.Hour},
-		"a limit shortens it":      {cpu(`"time_limit":"2h"`) + "," + normal(wall("1h")), time.Hour},
-		"but not under Slurm's":    {cpu(`"time_limit":"2h"`) + "," + normal(wall("1h")) + slurm, 2 * time.Hour},
+		"and before a limit":       {cpu(`"time_limit":"2h"`) + "," + normal(wall("1h")), 2 * time.Hour},
 		"the account's is shorter": {normal(wall("2h")) + `,"accounts":[{"name":"physics",` + wall("1h") + `}]`, time.Hour},
 		"the QOS's is shorter":     {normal(wall("1h")) + `,"accounts":[{"name":"physics",` + wall("2h") + `}]`, time.Hour},
-		"what its minutes allow":   {normal(`"limits":{"per_job":{"minutes":"cpu=60"}}`), 30 * time.Minute},
+		"what its minutes allow":   {normal(`"deny_on_limit":true,"limits":{"per_job":{"minutes":"cpu=60"}}`), 30 * time.Minute},
 		"not where it would wait":  {normal(`"deny_on_limit":false,"limits":{"per_job":{"minutes":"cpu=60"}}`), core.Unlimited},
 	} {
 		job := ask(endlessly, sized(1, 2))

@@ -62,19 +62,18 @@ func TestTimeLimitThatAJobGets(t *testing.T) {
 }
 
 func TestWhenSlurmCountsAJobAsEndless(t *testing.T) {
-	const slurm, limit = `"jobs":{"slurm_time_limits":true,"deny_on_limit":false}`, `"limits":{"per_job":{"minutes":"cpu=100"`
+	const limit = `"limits":{"per_job":{"minutes":"cpu=100"`
 	maximal := omitting(core.OmittedTime)
 	for rule, c := range map[string]struct {
 		spec string
 		job  *core.JobSpec
 		want core.Code
 	}{
-		"it has only the partition's maximum": {cpu(slurm) + "," + normal(limit+`}}`), ask(maximal), "job_minutes_need_time"},
-		"it has its own limit":                {cpu(slurm) + "," + normal(limit+`}}`), ask(), ""},
-		"it has a minimum":                    {cpu(slurm) + "," + normal(limit+`}}`), ask(maximal, withTerms(core.Terms{MinTime: time.Minute})), ""},
-		"the partition has a default":         {cpu(slurm+`,"time_limit":"1h"`) + "," + normal(limit+`}}`), ask(maximal), ""},
-		"a wall limit gives a default":        {cpu(slurm) + "," + normal(limit+`,"wall":"1h"}}`), ask(maximal), ""},
-		"Rowel's rules apply":                 {cpu(`"jobs":{"deny_on_limit":false}`) + "," + normal(limit+`}}`), ask(maximal), ""},
+		"it has only the partition's maximum": {normal(limit + `}}`), ask(maximal), "job_minutes_need_time"},
+		"it has its own limit":                {normal(limit + `}}`), ask(), ""},
+		"it has a minimum":                    {normal(limit + `}}`), ask(maximal, withTerms(core.Terms{MinTime: time.Minute})), ""},
+		"the partition has a default":         {cpu(`"time_limit":"1h"`) + "," + normal(limit+`}}`), ask(maximal), ""},
+		"a wall limit gives a default":        {normal(limit + `,"wall":"1h"}}`), ask(maximal), ""},
 	} {
 		expect(t, rule, codeOf(classOf(t, c.spec).Standing(c.job, 1)), c.want)
 	}

@@ -60,7 +60,7 @@ func TestBudgetsThatBoundOneJob(t *testing.T) {
 		normal(denies + budget("cpu=60")):  "",
 		normal(waits + budget("cpu=59")):   "",
 		normal(denies + budget("wall=59")): "QOSGrpWallLimit",
-		normal(budget("wall=59")):          "",
+		normal(budget("wall=59")):          "QOSGrpWallLimit",
 
 		normal(denies+`"priority":1`) + `,"accounts":[{"name":"physics",` + budget("cpu=59") + `}]`: "AssocGrpCPUMinutesLimit",
 	} {

@@ -40,24 +40,20 @@ func TestJobRulesShapeRequests(t *testing.T) {
 	perCPU, perNode := core.MemoryRule{PerCPU: 100}, core.MemoryRule{PerNode: 500, PerGPU: 300}
 	for name, test := range map[string]struct {
 		cluster, partition core.JobRules
-		strict             bool
 		job                edit
 		options            []string
 		want               string // CPUs, MiB and exclusiveness, or a part of the refusal
 	}{
-		"inherited":                 {cluster: standard(perCPU), job: plain, want: "1 100 false"},
-		"replaced":                  {cluster: standard(perCPU), partition: standard(perNode), job: plain, want: "1 500 false"},
-		"per GPU":                   {partition: standard(perNode), job: gpus, want: "1 600 false"},
-		"requested":                 {partition: standard(perNode), job: memory(7), want: "1 7 false"},
-		"zero":                      {cluster: standard(perCPU), job: all, want: "1 0 false"},
-		"zero, strict":              {cluster: standard(perCPU), strict: true, job: all, want: "1 8000 false"},
-		"zero, maximum per CPU":     {cluster: bound(perCPU), strict: true, job: all, want: "16 8000 true"},
-		"zero, by its key":          {cluster: core.JobRules{ZeroMeansAllMemory: most(true)}, job: all, want: "1 8000 false"},
-		"zero, strict but not here": {partition: core.JobRules{ZeroMeansAllMemory: most(false)}, strict: true, job: all, want: "1 0 false"},
-		"all by default":            {cluster: standard(core.MemoryRule{All: true}), job: plain, want: "1 8000 false"},
-		"all, but not here":         {cluster: standard(core.MemoryRule{All: true}), partition: standard(perCPU), job: plain, want: "1 100 false"},
-		"whole cores":               {cluster: core.JobRules{WholeCores: most(true), DefaultMemory: perCPU}, job: plain, want: "2 200 false"},
-		"uncounted":                 {cluster: core.JobRules{CountMemory: most(false)}, job: memory(7), want: "1 0 false"},
+		"inherited":             {cluster: standard(perCPU), job: plain, want: "1 100 false"},
+		"replaced":              {cluster: standard(perCPU), partition: standard(perNode), job: plain, want: "1 500 false"},
+		"per GPU":               {partition: standard(perNode), job: gpus, want: "1 600 false"},
+		"requested":             {partition: standard(perNode), job: memory(7), want: "1 7 false"},
+		"zero":                  {cluster: standard(perCPU), job: all, want: "1 8000 false"},
+		"zero, maximum per CPU": {cluster: bound(perCPU), job: all, want: "16 8000 true"},
+		"all by default":        {cluster: standard(core.MemoryRule{All: true}), job: plain, want: "1 8000 false"},
+		"all, but not here":     {cluster: standard(core.MemoryRule{All: true}), partition: standard(perCPU), job: plain, want: "1 100 false"},
+		"whole cores":           {cluster: core.JobRules{WholeCores: most(true), DefaultMemory: perCPU}, job: plain, want: "2 200 false"},
+		"uncounted":             {cluster: core.JobRules{CountMemory: most(false)}, job: memory(7), want: "1 0 false"},
 		"a client's own rules": {
 			job: func(j *core.JobSpec) { j.MemoryMiB, j.Terms = 7, &core.Terms{UncountedMemory: true} }, want: "1 7 false",
 		},
@@ -65,12 +61,11 @@ func TestJobRulesShapeRequests(t *testing.T) {
 			cluster: core.JobRules{WholeNodes: most(true), ExclusiveMemory: most(false), DefaultMemory: perCPU}, job: plain,
 			want: "16 1600 true",
 		},
-		"zero, maximum":         {cluster: bound(perNode), job: all, want: "1 500 false"},
-		"zero, strict, maximum": {cluster: bound(perNode), strict: true, job: all, want: "1 500 false"},
-		"CPUs per GPU":          {cluster: core.JobRules{CPUsPerGPU: 3, DefaultMemory: perCPU}, job: gpus, want: "6 600 false"},
-		"one CPU, typed":        {cluster: core.JobRules{CPUsPerGPU: 3}, job: gpus, options: []string{"cpus-per-task"}, want: "1 0 false"},
-		"no GPU":                {cluster: core.JobRules{CPUsPerGPU: 3}, job: plain, want: "1 0 false"},
-		"whole nodes":           {cluster: core.JobRules{WholeNodes: most(true)}, job: plain, want: "16 8000 true"},
+		"zero, maximum":  {cluster: bound(perNode), job: all, want: "1 500 false"},
+		"CPUs per GPU":   {cluster: core.JobRules{CPUsPerGPU: 3, DefaultMemory: perCPU}, job: gpus, want: "6 600 false"},
+		"one CPU, typed": {cluster: core.JobRules{CPUsPerGPU: 3}, job: gpus, options: []string{"cpus-per-task"}, want: "1 0 false"},
+		"no GPU":         {cluster: core.JobRules{CPUsPerGPU: 3}, job: plain, want: "1 0 false"},
+		"whole nodes":    {cluster: core.JobRules{WholeNodes: most(true)}, job: plain, want: "16 8000 true"},
 		"except here": {
 			cluster: core.JobRules{WholeNodes: most(true)}, partition: core.JobRules{WholeNodes: most(false)}, job: plain, want: "1 0 false",
 		},
@@ -80,7 +75,6 @@ func TestJobRulesShapeRequests(t *testing.T) {
 		"too much per GPU":        {cluster: bound(perNode), job: func(j *core.JobSpec) { j.Gres, j.MemoryMiB = "gpu:1", 400 }, want: "per GPU, not 400"},
 	} {
 		spec := core.ClusterSpec{Jobs: test.cluster, Partitions: []core.Partition{{Name: "main", Jobs: test.partition}}}
-		spec.Slurm.Strict = test.strict
 		job, err := submitted(t, spec, test.job, test.options...)
 		need := job.Takes(job.Charged(job.PerNode(1), 2), core.Resources{CPUs: 16, MemoryMiB: 8000, Gres: "gpu:4"})
 		if got := fmt.Sprint(need.CPUs, need.MemoryMiB, job.Exclusive); err == nil && got != test.want {
@@ -93,18 +87,16 @@ func TestJobRulesShapeRequests(t *testing.T) {
 
 func TestRequeueDefault(t *testing.T) {
 	for _, test := range []struct {
-		strict      bool
 		rule        *bool
 		given, want [2]bool // --requeue, --no-requeue
 	}{
-		{},
-		{strict: true, want: [2]bool{true, false}},
-		{strict: true, given: [2]bool{false, true}, want: [2]bool{false, true}},
+		{want: [2]bool{true, false}},
+		{given: [2]bool{false, true}, want: [2]bool{false, true}},
 		{rule: most(true), want: [2]bool{true, false}},
-		{strict: true, rule: most(false), want: [2]bool{false, true}},
+		{rule: most(false), want: [2]bool{false, true}},
 		{rule: most(false), given: [2]bool{true, false}, want: [2]bool{true, false}},
 	} {
-		spec := core.ClusterSpec{Jobs: core.JobRules{Requeue: test.rule}, Slurm: core.SlurmSettings{Strict: test.strict}}
+		spec := core.ClusterSpec{Jobs: core.JobRules{Requeue: test.rule}}
 		job, err := submitted(t, spec, func(j *core.JobSpec) { j.Requeue, j.NoRequeue = test.given[0], test.given[1] })
 		if got := [2]bool{job.Requeue, job.NoRequeue}; err != nil || got != test.want {
 			t.Errorf("%+v: got %v, %v", test, got, err)
@@ -122,6 +114,7 @@ func TestPartitionQOSReplacesTheSameLimitsOfTheJobs(t *testing.T) {
 			return core.Limits{PerJob: core.Bounds{Wall: hours(wall)}, PerUser: core.Bounds{CPUs: &cpus}}
 		}
 		spec := core.ClusterSpec{
+			Jobs:       core.JobRules{DenyOnLimit: new(true)},
 			Partitions: []core.Partition{{Name: "main", QOS: "long", QOSOverrides: test.partitionWins}},
 			QOS: []core.QOS{
 				{Name: "long", Limits: limits(336, 16)}, {Name: "normal", Limits: limits(24, 4), OverridesPartition: test.jobWins},
@@ -157,13 +150,11 @@ func TestPartitionHasItsOwnBillingWeights(t *testing.T) {
 
 func TestShardWithoutAWeightIsProratedOrFree(t *testing.T) {
 	for _, test := range []struct {
-		strict bool
-		key    *bool
-		want   uint64
-	}{{false, nil, 250}, {true, nil, 0}, {true, most(true), 250}, {false, most(false), 0}} {
+		key  *bool
+		want uint64
+	}{{nil, 0}, {most(true), 250}, {most(false), 0}} {
 		rules := rulesOf(t, core.ClusterSpec{
 			Priority: core.PriorityRules{Billing: core.Billing{GPU: 1000}, ProrateShards: test.key},
-			Slurm:    core.SlurmSettings{Strict: test.strict},
 		})
 		if got := rules.Rate(&core.JobSpec{}, &Demand{Gres: "shard:1", SharedMilliGPUs: 250}); got != test.want {
 			t.Errorf("%+v: rate %d", test, got)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestLimitsOnAnAllocation(t *testing.T) {
-	class := classOf(t, normal(`"limits":{"per_job":{"cpus":8,"per_node":"cpu=4"}}`))
+	class := classOf(t, normal(`"deny_on_limit":true,"limits":{"per_job":{"cpus":8,"per_node":"cpu=4"}}`))
 	expect(t, "at the limit", codeOf(class.Exceeds(&Demand{Nodes: 2, CPUs: 8})), "")
 	expect(t, "above it", codeOf(class.Exceeds(&Demand{Nodes: 3, CPUs: 9})), "job_size_limit")
 	job := ask(sized(1, 6), upTo(2))
@@ -45,7 +45,7 @@ func TestWhyNodesExceedALimit(t *testing.T) {
 		"also on cores of a single thread": {`"cpus":1`, `"cpus_per_task":2,` + cores, nodesOf("", 8), ""},
 	} {
 		job := asking(t, c.job)
-		jobRules := fmt.Sprintf(`,"jobs":{"zero_means_all_memory":true,"whole_cores":%t}`, job.On().Layout.WholeCores)
+		jobRules := fmt.Sprintf(`,"jobs":{"deny_on_limit":true,"whole_cores":%t}`, job.On().Layout.WholeCores)
 		rules := ruled(t, normal(`"limits":{"per_job":{`+c.limit+`}}`)+jobRules)
 		job.Name = "job"
 		_, v := rules.Class(KeyOf(job)).WithinLimits(job, job.Nodes, c.nodes, func(*Count) uint64 { return 0 })

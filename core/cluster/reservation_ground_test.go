@@ -172,20 +172,16 @@ func TestWhatPartsLeaveOfLicenses(t *testing.T) {
 	for rule, c := range map[string]struct {
 		job     *core.JobSpec
 		running []*core.Job
-		recount bool
 		want    core.Code
 	}{
-		"the rest":                       {wanting("lic:2", ""), nil, false, ""},
-		"more than the rest":             {wanting("lic:3", ""), nil, false, "licenses_reserved"},
-		"its own":                        {wanting("lic:5", "a"), nil, false, ""},
-		"another license is not its job": {wanting("other:5", ""), nil, false, ""},
-		"others use the rest":            {wanting("lic:2", ""), []*core.Job{runningJob(1, wanting("lic:1", ""), 1)}, false, "licenses_reserved"},
-		"its jobs count once":            {wanting("lic:2", ""), []*core.Job{inside}, false, ""},
-		"or twice, as in Slurm":          {wanting("lic:2", ""), []*core.Job{inside}, true, "licenses_reserved"},
+		"the rest":                          {wanting("lic:2", ""), nil, ""},
+		"more than the rest":                {wanting("lic:3", ""), nil, "licenses_reserved"},
+		"its own":                           {wanting("lic:5", "a"), nil, ""},
+		"another license is not its job":    {wanting("other:5", ""), nil, ""},
+		"others use the rest":               {wanting("lic:2", ""), []*core.Job{runningJob(1, wanting("lic:1", ""), 1)}, "licenses_reserved"},
+		"its jobs count twice, as in Slurm": {wanting("lic:2", ""), []*core.Job{inside}, "licenses_reserved"},
 	} {
-		spec := *reserving(booked("a", "", ofLicenses("lic:2"))).Spec()
-		spec.Jobs.RecountLicenses = &c.recount
-		rules := New(&spec)
+		rules := reserving(booked("a", "", ofLicenses("lic:2")))
 		g, _ := rules.Ground(c.job, noon)
 		expect(t, rule, codeOf(rules.LeavesLicenses(g, c.job, rules.HoldingsOf(slices.Values(c.running)), noon)), c.want)
 	}

@@ -158,7 +158,7 @@ func TestComponentsCountTogether(t *testing.T) {
 		"more licenses":            {`"licenses":"a:1"`, licensed, "licenses_too_few"},
 	} {
 		var sum ComponentSum
-		class := ruled(t, c.spec).Class(KeyOf(c.each))
+		class := denying(t, c.spec).Class(KeyOf(c.each))
 		expect(t, rule+", the first", sum.Add(class, c.each), nil)
 		expect(t, rule, core.CodeOf(sum.Add(class, c.each)), c.want)
 	}

@@ -173,7 +173,7 @@ func TestKeysWithDefaultsAreCheckedAndKeepExplicitZeros(t *testing.T) {
 		`jobs { max_peer_restarts = 0 }`:         "jobs.max_peer_restarts: must be between 1 and 500",
 		`jobs { recovery_grace = "500ms" }`:      "whole seconds",
 		`jobs { recovery_grace = 2 }`:            "in quotes",
-		`jobs { prefer_most_nodes = "yes" }`:     "true or false",
+		`jobs { refuse_infeasible = "yes" }`:     "true or false",
 		`lost_hardware { memory_percent = 101 }`: "between 0 and 100",
 		`lost_hardware { memory_percent = 2.5 }`: "whole number",
 		`lost_hardware { memory_percent = 0 }`:   "memory_percent = 0",

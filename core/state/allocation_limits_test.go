@@ -57,8 +57,9 @@ func TestNoAllocationExceedsTheLimits(t *testing.T) {
 				held = held.Plus(p.Resources)
 			}
 			jobs := r.View().Counts().Of(core.JobRunning)
+			isTooLong := running.Spec.TimeLimit > time.Hour && !running.Spec.Omits(core.OmittedWallLimits) // an operator may exceed it
 			if !held.FitsIn(core.Resources{CPUs: 8, MemoryMiB: 6000, Gres: "gpu:a100:1,gpu:t4:2"}) ||
-				len(running.Placements) > 2 || running.Spec.TimeLimit > time.Hour || jobs > 2 {
+				len(running.Placements) > 2 || isTooLong || jobs > 2 {
 				t.Fatalf("seed %d: one of %d jobs holds %v on %v: %+v %+v", seed, jobs, held, start.Nodes, running.Spec, running.Spec.Terms)
 			}
 		}

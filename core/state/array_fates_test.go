@@ -67,7 +67,6 @@ func TestElementsThatAreCancelledTogetherShareARecord(t *testing.T) {
 
 func TestElementsThatShareARecordCanBeRequeued(t *testing.T) {
 	r := hurried(t)
-	r.specify(func(s *core.ClusterSpec) { s.Jobs.RequeueFinishedElements = new(false) })
 	id := r.submitArray(1000, nil)
 	r.complete(cancelOf(elementsOf(id, 400, 2)))
 	requeue := func(s core.JobSelection) core.Command {

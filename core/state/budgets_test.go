@@ -141,6 +141,7 @@ func TestWallBudgetOfAnyHolderBoundsTheTimeLimit(t *testing.T) {
 			qos.DenyOnLimit = new(true)
 			[]*core.Limits{&qos.Limits, account, member}[holder].Budget = "wall=50"
 		})
+		r.specify(func(s *core.ClusterSpec) { s.Jobs.DenyOnLimit = new(true) })
 		id := r.submit(job(func(s *core.JobSpec) { s.TimeLimit = core.Unlimited }))[0]
 		spec := *r.View().Job(id).Spec
 		want(t, "the default", spec.TimeLimit, 50*time.Minute)

@@ -39,18 +39,22 @@ func TestRecoveryGraceKeepsTheNodesOfAFailedJob(t *testing.T) {
 	}
 }
 
-func TestRequeueOfAnUnfinishedArrayIncludesFinishedElementsByKey(t *testing.T) {
+// Below level 10 a key decided that, and such logs must replay to the same state.
+func TestRequeueOfAnUnfinishedArrayIncludesFinishedElements(t *testing.T) {
 	for _, test := range []struct {
+		level  uint32
 		strict bool
 		key    *bool
 		want   core.JobState
 	}{
-		{false, nil, core.JobCompleted},
-		{true, nil, core.JobPending},
-		{false, new(true), core.JobPending},
-		{true, new(false), core.JobCompleted},
+		{9, false, nil, core.JobCompleted},
+		{9, true, nil, core.JobPending},
+		{9, false, new(true), core.JobPending},
+		{9, true, new(false), core.JobCompleted},
+		{10, false, nil, core.JobPending},
+		{10, false, new(false), core.JobPending},
 	} {
-		r := retiringReplica(t)
+		r := atLevel(test.level, retiringReplica(t))
 		r.specify(func(s *core.ClusterSpec) { s.Slurm.Strict, s.Jobs.RequeueFinishedElements = test.strict, test.key })
 		id := r.submit(job(array(t, "0-1")))[0]
 		first := r.mustStart(id, "n1")

@@ -9,7 +9,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
-	"github.com/rowelhq/rowel/core/wire"
 )
 
 const cron = "scrontab"
@@ -252,4 +251,3 @@ func cronActivation() core.ActivatePlugin {
 	c.Grants = append(c.Grants, "action:"+core.ActionRequeueFinished)
 	return c
 }
-

@@ -21,7 +21,7 @@ func specifyLimits(s *core.ClusterSpec) {
 		{Name: "top", Limits: core.Limits{Group: core.Bounds{Nodes: most(5)}}},
 		{Name: "low", Parent: "top", Limits: core.Limits{PerUser: core.Bounds{MemoryMiB: &memory}}},
 	}
-	s.Licenses = "matlab:2"
+	s.Licenses, s.Jobs.DenyOnLimit = "matlab:2", new(true)
 }
 
 // modelLimit is the most that elements which are alike may take together.

@@ -68,7 +68,11 @@ func (s *Store) Apply(index uint64, at time.Time, commands [][]byte) ([]core.Res
 	e := newEntry(db.Begin(base, index, at, &s.hasher, s.codec))
 	e.SetLevel(s.level)
 	e.Steps, e.Budget = &s.steps, s.budget
-	e.Upgrade(base.Level)
+	if base.Index == 0 {
+		e.Specs.Found()
+	} else {
+		e.Upgrade(base.Level)
+	}
 	results := make([]core.Result, 0, len(commands))
 	for i, data := range commands {
 		command, err := wire.DecodeCommand(data)

@@ -6816,6 +6816,7 @@ type SnapshotHeader struct {
 	MailIndex         uint64                 `protobuf:"varint,30,opt,name=mail_index,json=mailIndex,proto3" json:"mail_index,omitempty"` // see RecordMail, like the next
 	MailUntilUnixNano int64                  `protobuf:"varint,31,opt,name=mail_until_unix_nano,json=mailUntilUnixNano,proto3" json:"mail_until_unix_nano,omitempty"`
 	FormerAccounts    []*FormerAccount       `protobuf:"bytes,32,rep,name=former_accounts,json=formerAccounts,proto3" json:"former_accounts,omitempty"` // oldest first
+	Bills             bool                   `protobuf:"varint,33,opt,name=bills,proto3" json:"bills,omitempty"`                                        // from version 14: as in StoredSpec, of which a new cluster has none
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -6967,6 +6968,13 @@ func (x *SnapshotHeader) GetFormerAccounts() []*FormerAccount {
 		return x.FormerAccounts
 	}
 	return nil
+}
+
+func (x *SnapshotHeader) GetBills() bool {
+	if x != nil {
+		return x.Bills
+	}
+	return false
 }
 
 // The cluster's specification, if one was applied; at most one record.
@@ -8464,7 +8472,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\tjob_table\x18\xa0\x01 \x01(\v2\x12.rowel.v1.JobTableH\x00R\bjobTable\x12+\n" +
 	"\x04task\x18\xb4\x01 \x01(\v2\x14.rowel.v1.StoredTaskH\x00R\x04task\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
-	"\x04kind\"\xd1\x05\n" +
+	"\x04kind\"\xe7\x05\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12$\n" +
@@ -8483,7 +8491,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\n" +
 	"mail_index\x18\x1e \x01(\x04R\tmailIndex\x12/\n" +
 	"\x14mail_until_unix_nano\x18\x1f \x01(\x03R\x11mailUntilUnixNano\x12@\n" +
-	"\x0fformer_accounts\x18  \x03(\v2\x17.rowel.v1.FormerAccountR\x0eformerAccounts\"\xcb\x01\n" +
+	"\x0fformer_accounts\x18  \x03(\v2\x17.rowel.v1.FormerAccountR\x0eformerAccounts\x12\x14\n" +
+	"\x05bills\x18! \x01(\bR\x05bills\"\xcb\x01\n" +
 	"\n" +
 	"StoredSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +

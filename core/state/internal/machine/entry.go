@@ -94,9 +94,6 @@ func (e *Entry) Commit() db.State {
 
 // Upgrade migrates the records of a lower feature level, in the entry that raises it.
 func (e *Entry) Upgrade(from uint32) {
-	if from == 0 {
-		e.Specs.Found()
-	}
 	if from < feature.Impersonation && e.Has(feature.ActsFor) {
 		for _, known := range db.Tokens.List(e.Txn, nil) {
 			if token := *known; token.Role == core.TokenUser {
@@ -119,7 +116,7 @@ func (e *Entry) UpgradeSaved(from uint32) {
 	if from < feature.JobTables && e.Has(feature.JobTables) {
 		e.JobTables.MigrateScrontab()
 	}
-	if from > 0 && from < feature.OneBehaviour && e.Has(feature.OneBehaviour) {
+	if from < feature.OneBehaviour && e.Has(feature.OneBehaviour) {
 		e.Specs.RetireKeys()
 	}
 }

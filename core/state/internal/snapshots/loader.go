@@ -42,7 +42,7 @@ func (b *loader) read(r *reader) (*db.State, error) {
 		return nil, err
 	}
 	if b.Rules == nil {
-		b.Rules, b.Billing = b.rulesOf(db.NewRules().Spec()), b.level >= feature.OneBehaviour
+		b.Rules = b.rulesOf(db.NewRules().Spec())
 	}
 	if err := b.applyEdits(); err != nil {
 		return nil, err
@@ -171,7 +171,7 @@ func (b *loader) addHeader(h *wire.SnapshotHeader) error {
 	b.NextJob, b.Skipped = core.JobID(h.GetNextJob()), new(wire.ToIDRanges(h.GetSkipped()))
 	b.Seeded = h.GetPluginsSeeded()
 	b.Restored, b.Restores, b.SavedAt = h.GetRestoredIndex(), h.GetRestores(), db.FromUnixNano(h.GetSavedUnixNano())
-	b.UpgradedFrom = h.GetUpgradedFrom()
+	b.UpgradedFrom, b.Billing = h.GetUpgradedFrom(), h.GetBills()
 	b.Mail = core.RecordMail{Index: h.GetMailIndex(), Until: db.FromUnixNano(h.GetMailUntilUnixNano())}
 	b.Former = new(wire.ToFormerAccounts(h.GetFormerAccounts()))
 	rebuild, badRebuild := wire.ToRebuild(h.GetRebuild())

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -29,7 +30,8 @@ import (
 // and the jobs of another batch system. Version 11 added whom a token acts for, released placements
 // and the time of the restored snapshot. Version 12 added job tables, and the level that the cluster was upgraded from.
 // Version 13 added the launch names of jobs, keys of the specification, and the shared settings.
-// Version 14 added the groups of payloads, the backlog, and records of some of an array's elements.
+// Version 14 added the groups of payloads, the backlog, records of some of an array's elements, and bills without a
+// specification.
 const CurrentVersion = 14
 
 // versionOfDeltas is the first snapshot version that stores payloads as deltas.
@@ -49,7 +51,7 @@ func newChecksum() hash.Hash64 { return crc64.New(crc64.MakeTable(crc64.ECMA)) }
 // Write writes a state in the format of a feature level, and returns the number of bytes.
 func Write(w io.Writer, v *db.State, level uint32) (int64, error) {
 	sw := &writer{out: bufio.NewWriterSize(w, 64<<10), sum: newChecksum()}
-	sw.writeRecords(v, snapshotVersions[level-1])
+	sw.writeRecords(v, level)
 	sw.write(binary.BigEndian.AppendUint64(nil, sw.sum.Sum64()))
 	if sw.err == nil {
 		sw.err = sw.out.Flush()
@@ -57,7 +59,8 @@ func Write(w io.Writer, v *db.State, level uint32) (int64, error) {
 	return sw.written - int64(sw.out.Buffered()), sw.err
 }
 
-func (w *writer) writeRecords(v *db.State, version uint32) {
+func (w *writer) writeRecords(v *db.State, level uint32) {
+	version := snapshotVersions[level-1]
 	var settings *wire.SharedSettings
 	if v.Settings != nil {
 		settings = wire.FromSharedSettings(*v.Settings)
@@ -68,6 +71,7 @@ func (w *writer) writeRecords(v *db.State, version uint32) {
 		UpgradedFrom: v.UpgradedFrom, Rebuild: wire.FromRebuild(v.Rebuild), Backup: wire.FromBackupStatus(v.Backup),
 		ImportLease: wire.FromImportLease(v.ImportLease), SharedSettings: settings,
 		MailIndex: v.Mail.Index, MailUntilUnixNano: db.UnixNano(v.Mail.Until), FormerAccounts: wire.FromFormerAccounts(v.FormerAccounts()),
+		Bills: v.Billing && level >= feature.OneBehaviour,
 	}}})
 	var payloads db.PayloadWriter
 	for record := range v.Everything() {

@@ -8,12 +8,12 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-// strictSite returns a cluster in strict mode with the partitions main, of 4 hours, and short, of 2.
-func strictSite(t *testing.T, change func(*core.ClusterSpec)) *replica {
+// timedSite returns a cluster with the partitions main, of 4 hours, and short, of 2.
+func timedSite(t *testing.T, change func(*core.ClusterSpec)) *replica {
 	r := newReplica(t)
 	r.addNode("n1", 8, 8000)
 	r.specify(func(s *core.ClusterSpec) {
-		s.Slurm.Strict, s.Licenses, s.QOS = true, "lic:3", []core.QOS{{Name: "normal"}}
+		s.Licenses, s.QOS = "lic:3", []core.QOS{{Name: "normal"}}
 		s.Accounts = []core.Account{{Name: "lab", DefaultQOS: "normal"}}
 		s.Users = []core.User{{Name: "ann", Accounts: []core.Membership{{Account: "lab"}}}}
 		s.Partitions = []core.Partition{
@@ -45,26 +45,24 @@ func (r *replica) updateAs(owner *uint32, id core.JobID, c core.JobChanges) core
 
 func TestDefaultTimeLimitUnderLimitsOnMinutes(t *testing.T) {
 	for name, test := range map[string]struct {
-		lenient, waits bool
-		standard       time.Duration // of main
-		minutes        core.Amounts
-		partitions     string
-		limit          time.Duration // 0: refused
-		reason         core.Reason
+		waits      bool
+		standard   time.Duration // of main
+		minutes    core.Amounts
+		partitions string
+		limit      time.Duration // 0: refused
+		reason     core.Reason
 	}{
 		"derived":                   {minutes: "cpu=100", limit: 100 * time.Minute},
 		"default within the limit":  {standard: time.Hour, minutes: "cpu=100", limit: time.Hour},
 		"default above the limit":   {standard: 2 * time.Hour, minutes: "cpu=100"},
-		"the same, not strict":      {lenient: true, standard: 2 * time.Hour, minutes: "cpu=100", limit: 100 * time.Minute},
 		"above max_time":            {minutes: "cpu=300"},
-		"above max_time, lenient":   {lenient: true, minutes: "cpu=300", limit: 4 * time.Hour},
 		"above max_time of one":     {minutes: "cpu=130", partitions: "short,main", limit: 130 * time.Minute},
 		"no flag and no default":    {waits: true, minutes: "cpu=300", limit: 4 * time.Hour, reason: "QOSMaxCpuMinutesPerJobLimit"},
 		"no flag, another resource": {waits: true, minutes: "gres/gpu=1", limit: 4 * time.Hour},
 		"no flag, with a default":   {waits: true, standard: time.Hour, minutes: "cpu=300", limit: time.Hour},
 	} {
-		r := strictSite(t, func(s *core.ClusterSpec) {
-			s.Slurm.Strict, s.Partitions[0].TimeLimit = !test.lenient, core.Duration(test.standard)
+		r := timedSite(t, func(s *core.ClusterSpec) {
+			s.Partitions[0].TimeLimit = core.Duration(test.standard)
 			s.QOS[0].DenyOnLimit, s.QOS[0].Limits.PerJob.Minutes = new(!test.waits), test.minutes
 		})
 		spec := job(untimed)
@@ -82,7 +80,7 @@ func TestDefaultTimeLimitUnderLimitsOnMinutes(t *testing.T) {
 }
 
 func TestDerivedTimeLimitFollowsTheLimits(t *testing.T) {
-	r := strictSite(t, func(*core.ClusterSpec) {})
+	r := timedSite(t, func(*core.ClusterSpec) {})
 	jobs := r.submit(job(untimed), job(func(s *core.JobSpec) { s.TimeLimit = 4 * time.Hour }))
 	for _, step := range [][2]time.Duration{{90 * time.Minute, 90 * time.Minute}, {0, 4 * time.Hour}} {
 		r.specify(wallOf(step[0]))
@@ -92,7 +90,7 @@ func TestDerivedTimeLimitFollowsTheLimits(t *testing.T) {
 }
 
 func TestOperatorsTimeLimitOverridesWallLimits(t *testing.T) {
-	r := strictSite(t, func(s *core.ClusterSpec) {
+	r := timedSite(t, func(s *core.ClusterSpec) {
 		wallOf(30 * time.Minute)(s)
 		s.Accounts[0].Limits.Budget = "wall=40"
 	})
@@ -112,7 +110,7 @@ func TestOperatorsTimeLimitOverridesWallLimits(t *testing.T) {
 
 func TestPartitionClosesToPendingJobs(t *testing.T) {
 	for _, closed := range []core.Partition{{RequiresReservation: true}, {Allow: core.Access{Groups: []string{"lab"}}}} {
-		r := strictSite(t, func(*core.ClusterSpec) {})
+		r := timedSite(t, func(*core.ClusterSpec) {})
 		id := r.submit(job(func(s *core.JobSpec) { s.UID = 7 }))[0]
 		closed.Name, closed.Default = "main", true
 		r.specify(func(s *core.ClusterSpec) { s.Partitions[0] = closed })
@@ -122,26 +120,24 @@ func TestPartitionClosesToPendingJobs(t *testing.T) {
 }
 
 func TestListWithAReservedPartitionIsRefused(t *testing.T) {
-	r := strictSite(t, func(s *core.ClusterSpec) { s.Partitions[1].RequiresReservation = true })
-	r.refused(core.Denied, submission("strict", job(among("main,short"))))
+	r := timedSite(t, func(s *core.ClusterSpec) { s.Partitions[1].RequiresReservation = true })
+	r.refused(core.Denied, submission("list", job(among("main,short"))))
 	r.refused(core.Denied, submission("reversed", job(among("short,main"))))
 }
 
-func TestStrictModeKeepsReservedLicensesFreeWhileTheyAreUsed(t *testing.T) {
-	for strict, starts := range map[bool]int{true: 0, false: 1} {
-		r := strictSite(t, func(s *core.ClusterSpec) { s.Slurm.Strict = strict })
-		now := r.View().Time().Truncate(time.Second)
-		r.specify(func(s *core.ClusterSpec) {
-			s.Reservations = []core.Reservation{{Name: "r", Start: now, End: now.Add(9 * time.Hour), Users: []string{"ann"}, Licenses: "lic:2"}}
-		})
-		asks := func(terms core.Terms) core.JobID { return r.submit(job(func(s *core.JobSpec) { s.Terms = &terms }))[0] }
-		r.mustStart(asks(core.Terms{Licenses: "lic:2", Reservation: "r"}), "n1")
-		want(t, "starts", len(r.plan(core.Start{Job: asks(core.Terms{Licenses: "lic:1"}), Nodes: []string{"n1"}}).Started), starts)
-	}
+func TestReservedLicensesStayFreeWhileTheyAreUsed(t *testing.T) {
+	r := timedSite(t, func(*core.ClusterSpec) {})
+	now := r.View().Time().Truncate(time.Second)
+	r.specify(func(s *core.ClusterSpec) {
+		s.Reservations = []core.Reservation{{Name: "r", Start: now, End: now.Add(9 * time.Hour), Users: []string{"ann"}, Licenses: "lic:2"}}
+	})
+	asks := func(terms core.Terms) core.JobID { return r.submit(job(func(s *core.JobSpec) { s.Terms = &terms }))[0] }
+	r.mustStart(asks(core.Terms{Licenses: "lic:2", Reservation: "r"}), "n1")
+	want(t, "starts", len(r.plan(core.Start{Job: asks(core.Terms{Licenses: "lic:1"}), Nodes: []string{"n1"}}).Started), 0)
 }
 
 func TestRunningJobJoinsAReservation(t *testing.T) {
-	r := strictSite(t, func(*core.ClusterSpec) {})
+	r := timedSite(t, func(*core.ClusterSpec) {})
 	id, owner := r.mustStart(r.submit(job(func(s *core.JobSpec) { s.TimeLimit = 4 * time.Hour }))[0], "n1"), new(uint32)
 	now := r.View().Time().Truncate(time.Second)
 	booked := func(name, user string, start, repeat time.Duration) core.Reservation {
