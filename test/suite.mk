@@ -99,16 +99,15 @@ test-slurm: plugins
 	@go $(GOTEST) ./test/ecosystem
 
 # apidiff is used as a library, so go.mod pins it (golang.org/x/exp).
-compat: export ROWEL_RELEASES = $(RELEASES)
-compat: plugins ## check compatibility with every release, or with RELEASES="0.4.0 0.5.0"; needs the git history
+compat: plugins ## check compatibility with the last release's programs and every release's data; needs the git history
 	CI=true go test $(TEST_OPTIONS) $(TAGS),compat -parallel 4 ./test/compat -buf '$(RUN_BUF)' $(TESTFLAGS)
 	CI=true go test $(TEST_OPTIONS) $(TAGS),compat -run '^Test(RollingUpgrade|UpgradeOfStores|ReleasedManual|.*OlderAgents)' ./test/e2e $(filter-out -update,$(TESTFLAGS))
 
 test-mutations: plugins ## check that each timed test fails when its watcher is disabled; some require root
 	go $(GOTEST) -v -run '^TestMutations$$' ./test/e2e -mutate
 
-test-ecosystem: plugins ## install third-party Slurm clients from Debian and conda-forge and test with them in both modes; requires root
-	CI=true test/scripts/tools.sh go $(GOTEST) -parallel 2 $(TAGS),ecosystem ./test/ecosystem -both-modes -skip '^TestParallelCluster$$'
+test-ecosystem: plugins ## install third-party Slurm clients from Debian and conda-forge and test with them; requires root
+	CI=true test/scripts/tools.sh go $(GOTEST) -parallel 2 $(TAGS),ecosystem ./test/ecosystem -skip '^TestParallelCluster$$'
 
 test-parallelcluster: plugins ## run the cloud scripts in PARALLELCLUSTER=DIR, the src directory of aws-parallelcluster-node; requires root
 	bash -c '. test/scripts/tools.sh && install_python ROWEL_TEST_PYTHON_AWS boto3=1.43.107 retrying=1.4.2 && "$$@"' - \

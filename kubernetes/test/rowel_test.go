@@ -21,9 +21,6 @@ func TestThreeControllersInPods(t *testing.T) {
 
 	c.login("ann")
 	runAsSiteUser(t, c)
-	if out := c.rowel("export"); !strings.Contains(out, "strict = true") {
-		t.Errorf("the new cluster is not in strict mode:\n%s", out)
-	}
 	c.until("the history has the job", func() bool { return strings.Contains(c.rowel("history"), "COMPLETED") })
 
 	overview := c.addWeb() // before the faults, because a client does not repeat "token create" after an election

@@ -31,9 +31,7 @@ func chosen(t *testing.T, q request, reason string) (names []string) {
 }
 
 func TestSomeSuitesAlwaysRun(t *testing.T) {
-	releases := testenv.Releases()
-	want := "proto-api demo lint lint-scripts test-rust chaos-3-4 test-cluster test-slurm compat-" + releases[len(releases)-1].Name +
-		" test test-slow test-timed"
+	const want = "proto-api demo lint lint-scripts test-rust chaos-3-4 test-cluster test-slurm compat test test-slow test-timed"
 	if got := strings.Join(chosen(t, request{}, always), " "); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -45,7 +43,7 @@ func TestSuitesRunWhenTheirFilesChange(t *testing.T) {
 		"kubernetes/node/node.go":       "test-kubernetes",
 		"deploy/package/postinst":       "systemd-sample node-sample test-install",
 		"core/consensus/member.go":      "race-consensus",
-		"core/agent/spool/spool.go":     "compat-0.1.0 compat-0.2.0 .*node-sample race-agent",
+		"core/agent/spool/spool.go":     "node-sample race-agent",
 		"test/e2e/chaos_faults_test.go": "chaos-1-2",
 		"cmd/rowel/batch/queueing.go":   "pairs-sample",
 	} {

@@ -13,10 +13,6 @@ var (
 	dependencies = []string{"go.mod"}
 	packaging    = []string{"Makefile", "deploy/build.mk", "deploy/release.mk", "deploy/package/", "core/internal/mangen/"}
 	daemonSetup  = []string{"core/config/", "core/probe/", "core/supervisor/", "cmd/rowel/internal/daemon/daemoncmd/"}
-	formats      = []string{
-		"core/wire/", "core/internal/feature/", "core/state/internal/snapshots/", "core/agent/spool/", "sdk/abi/",
-		"cmd/rowel/internal/cli/abbrev/", "test/compat/", "test/e2e/upgrade_test.go", "test/e2e/step_upgrade_test.go",
-	}
 )
 
 // The sample of test-node must fit in ten minutes, with the guest's first build.
@@ -43,7 +39,7 @@ func stages(commit string) []stage {
 		}},
 		{name: "test-cluster"},
 		{name: "test-slurm"},
-		{name: "compat", testFlags: "-skip Fixtures", list: "RELEASES", suites: releases()}, // test-slow has all fixtures
+		{name: "compat", testFlags: "-skip Fixtures"}, // test-slow has all fixtures
 		{
 			name: "pairs-sample", target: "test-pairs", variables: []string{fmt.Sprintf("SEEDS=%d-%d", seed, seed+9)},
 			suites: []suite{{files: []string{"test/differential/pairs", "cmd/rowel/batch/", "core/agent/internal/layout/"}}},
@@ -89,15 +85,6 @@ func stages(commit string) []stage {
 		}},
 		{name: "test-timed", lane: alone},
 	}, longStages()...)
-}
-
-// releases has the newest release always, and the older ones when a format changes.
-func releases() (suites []suite) {
-	for _, release := range testenv.Releases() {
-		suites = append(suites, suite{name: "compat-" + release.Name, value: release.Name, files: formats})
-	}
-	suites[len(suites)-1].files = nil
-	return suites
 }
 
 // race returns the suite that runs directories of core/ under the race detector.

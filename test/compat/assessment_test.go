@@ -27,7 +27,7 @@ func TestAssessmentFixtures(t *testing.T) {
 			t.Fatalf("%v; run: make compat TESTFLAGS=-update", err)
 		}
 
-		c := newCluster(t, testenv.Binary(t), logStores[0])
+		c := newCluster(t, testenv.Binary(t))
 		run(t, c.dir, "tar", "--no-same-owner", "-xzf", archive)
 		text, err := os.ReadFile(filepath.Join(c.dir, "replay.json"))
 		check(t, err)
@@ -62,7 +62,7 @@ func (c *cluster) replay() string {
 
 func recordAssessment(t *testing.T, release testenv.Version, archive string) {
 	testenv.Root(t, "run Slurm in namespaces")
-	c := newCluster(t, release.Binary(t), logStores[0])
+	c := newCluster(t, release.Binary(t))
 	run(t, sourceTree(t), "bash", "-c", `. test/scripts/tools.sh && install_slurm && CI=true "$@"`, "-",
 		"go", "test", "-count=1", "-vet=off", "-run=^TestRecordAssessment$", "./test/differential",
 		"-assessor", c.binary, "-assessment", filepath.Join(c.dir, "assessment"))

@@ -54,7 +54,7 @@ func TestBackupAndScrontabFixtures(t *testing.T) {
 			t.Fatalf("%v; run: make compat TESTFLAGS=-update", err)
 		}
 
-		upgraded := newCluster(t, testenv.Binary(t), logStores[0])
+		upgraded := newCluster(t, testenv.Binary(t))
 		run(t, upgraded.dir, "tar", "--no-same-owner", "-xzf", archive)
 		text, err := os.ReadFile(filepath.Join(upgraded.dir, "fixture.json"))
 		check(t, err)
@@ -63,9 +63,11 @@ func TestBackupAndScrontabFixtures(t *testing.T) {
 		upgraded.prints(f.Offline)
 		upgraded.start("controller")
 		upgraded.has(f)
-		upgraded.sharesTablesWith(release)
+		if os.Getuid() == 0 { // the fixture's entries are root's
+			upgraded.installsTable()
+		}
 
-		rebuilt := newCluster(t, testenv.Binary(t), logStores[0])
+		rebuilt := newCluster(t, testenv.Binary(t))
 		rebuilt.start("controller")
 		rebuilt.rowel("backup", "restore", "--foreign", filepath.Join(upgraded.dir, "saved.backup"))
 		rebuilt.has(f)
@@ -86,24 +88,19 @@ func (c *cluster) has(f backupFixture) {
 	}
 }
 
-// sharesTablesWith checks that a release's scrontab lists a table that this one has installed.
-func (c *cluster) sharesTablesWith(release testenv.Version) {
+const yearlyTable = "# comment\n#SCRON --job-name=yearly --partition=closed\n@yearly true\n"
+
+// installsTable replaces the caller's table with yearlyTable, and checks the job of its entry.
+func (c *cluster) installsTable() {
 	c.t.Helper()
-	if os.Getuid() != 0 {
-		return // the fixture's entries are root's
-	}
-	const table = "# comment\n#SCRON --job-name=yearly --partition=closed\n@yearly true\n"
-	c.rowel("scrontab", writeFile(c.t, c.dir, "table", table))
+	c.rowel("scrontab", writeFile(c.t, c.dir, "table", yearlyTable))
 	job := strings.TrimSpace(c.rowel("squeue", "--noheader", "--name=yearly", "--format=%i"))
 	c.await("^#!/bin/sh\ntrue\n$", "scontrol", "write", "batch_script", job, "-")
-	older := *c
-	older.binary = release.Binary(c.t)
-	older.await("^"+table+"$", "scrontab", "-l")
 }
 
 func recordBackup(t *testing.T, release testenv.Version, archive string) {
 	testenv.Root(t, "record the tables of two users")
-	c := newCluster(t, release.Binary(t), logStores[0])
+	c := newCluster(t, release.Binary(t))
 	check(t, os.Symlink(c.binary, filepath.Join(c.dir, "rowel")))
 	c.binary = filepath.Join(c.dir, "rowel") // a job stores its command line
 	killController, killAgent := c.start("controller"), c.start("agent")

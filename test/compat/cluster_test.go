@@ -18,15 +18,30 @@ import (
 
 // cluster is one controller and one agent in a temporary directory.
 type cluster struct {
-	t        *testing.T
-	dir      string
-	logStore string
-	binary   string // runs the daemons and commands started from now on
+	t      *testing.T
+	dir    string
+	binary string // runs the daemons and commands started from now on
 
+	raftKeys    string // further keys of the controller's raft block
 	agentBlocks string // further blocks of the agent's configuration
 }
 
-var logStores = []string{"bbolt", "raft-wal"}
+// The backends of the Raft log.
+const (
+	bolt    = "bbolt"
+	raftWAL = "raft-wal" // this version converts such a store when it opens
+)
+
+// logStoresOf returns the backends that a release can write.
+func logStoresOf(release testenv.Version) []string {
+	if release.Level <= 9 {
+		return []string{bolt, raftWAL}
+	}
+	return []string{bolt}
+}
+
+// logStoreKey returns the key with which a site chose a backend. An upgrade leaves it in the file.
+func logStoreKey(logStore string) string { return fmt.Sprintf("log_store = %q", logStore) }
 
 const controllerConfig = `
 name     = "ctl-1"
@@ -36,8 +51,8 @@ probes  { enabled = false }
 metrics { enabled = false }
 jobs    { retention = %q }
 raft {
-  listen    = "127.0.0.1:0"
-  log_store = %q
+  listen = "127.0.0.1:0"
+  %s
 }
 %s
 `
@@ -51,15 +66,15 @@ agent {
   controllers    = [%q]
   cpus           = 4
   control_groups = "off"
-  %s
+  socket         = "none" # the default is one path for the whole machine
 }
 `
 
-func newCluster(t *testing.T, binary, logStore string) *cluster {
+func newCluster(t *testing.T, binary string) *cluster {
 	dir, err := os.MkdirTemp("", "compat") // t.TempDir is too long for socket paths
 	check(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	c := &cluster{t: t, dir: dir, logStore: logStore, binary: binary}
+	c := &cluster{t: t, dir: dir, binary: binary}
 	c.configure("1s", "")
 	check(t, os.Symlink(testguest.CodeCache(t), c.codeCache()))
 	return c
@@ -70,7 +85,7 @@ func (c *cluster) codeCache() string { return filepath.Join(c.dir, "machine-code
 
 // configure sets the retention of finished jobs, and further blocks, for the next start of the controller.
 func (c *cluster) configure(retention, blocks string) {
-	writeFile(c.t, c.dir, "controller.hcl", fmt.Sprintf(controllerConfig, filepath.Join(c.dir, "controller"), retention, c.logStore, blocks))
+	writeFile(c.t, c.dir, "controller.hcl", fmt.Sprintf(controllerConfig, filepath.Join(c.dir, "controller"), retention, c.raftKeys, blocks))
 }
 
 func (c *cluster) address() string { return "unix:" + filepath.Join(c.dir, "controller", "rowel.sock") }
@@ -85,11 +100,7 @@ func (c *cluster) command(ctx context.Context, args ...string) *exec.Cmd {
 
 // start runs the daemon "controller" or "agent", and returns the function that kills it.
 func (c *cluster) start(daemon string) (kill func()) {
-	socket := `socket = "none"` // the default is one path for the whole machine
-	if testenv.IsFirstRelease(c.binary) {
-		socket = "" // 0.1.0 has neither the key nor the socket
-	}
-	writeFile(c.t, c.dir, "agent.hcl", fmt.Sprintf(agentConfig, filepath.Join(c.dir, "agent"), c.address(), socket)+c.agentBlocks)
+	writeFile(c.t, c.dir, "agent.hcl", fmt.Sprintf(agentConfig, filepath.Join(c.dir, "agent"), c.address())+c.agentBlocks)
 	if daemon == "controller" {
 		testguest.LinkCodeCache(c.t, filepath.Join(c.dir, "controller", "cache")) // compiling plugins is most of a start
 	}
@@ -151,7 +162,7 @@ func (c *cluster) await(pattern string, args ...string) {
 // submit queues a shell line and returns the job's ID.
 func (c *cluster) submit(line string, options ...string) string {
 	c.t.Helper()
-	args := []string{"submit", "--parsable", "--patience=55s", "--wrap", line} // an admission rule may still be compiling
+	args := []string{"submit", "--parsable", "--retry-timeout=55s", "--wrap", line} // an admission rule may still be compiling
 	return strings.TrimSpace(c.rowel(append(args, options...)...))
 }
 
@@ -174,24 +185,35 @@ func releasedPlugin(t *testing.T, release testenv.Version, name string) string {
 	return filepath.Join(tree, target)
 }
 
+// upgradeKeys returns the keys that the upgrade adds to a specification which lacks them and slurm.strict.
+func upgradeKeys(release testenv.Version) (keys []string) {
+	if release.Level <= 9 {
+		keys = append(keys, "requeue = false", "deny_on_limit = true", "refuse_infeasible = false", "prorate_shards = true")
+	}
+	if release.Level <= 7 {
+		keys = append(keys, "store_failed_environments = false")
+	}
+	if release.Level == 6 {
+		keys = append(keys, "root_tokens_act_for_others = true")
+	}
+	return keys
+}
+
 // awaitUpgradedSpec requires a release's specification, and beside it only the keys that keep that release's defaults.
 func (c *cluster) awaitUpgradedSpec(release testenv.Version, released string) {
 	c.t.Helper()
-	if release.Level >= 8 { // no default has changed since
-		c.await("^"+regexp.QuoteMeta(released)+"$", "export")
-		return
+	keys := upgradeKeys(release)
+	for _, key := range keys {
+		c.await(strings.ReplaceAll(key, " ", " +"), "export")
 	}
-	keys := "private_tmpdir = true forward_interrupt = true kill_after_term = false core_for_each_cpu = true "
-	if release.Name == "0.4.0" {
-		keys += "root_tokens_act_for_others = true "
-	}
-	c.await("private_tmpdir", "export")
 	words := func(text string) string { return strings.Join(strings.Fields(text), " ") + " " }
 	export := c.rowel("export")
-	before, after, hasSlurmKeys := strings.Cut(words(export), keys)
-	before, after, hasJobsKey := strings.Cut(before+after, "store_failed_environments = false ")
-	others := strings.NewReplacer("slurm { } ", "", "jobs { } ", "").Replace(before + after)
-	if !hasSlurmKeys || !hasJobsKey || others != words(released) {
+	others := words(export)
+	for _, key := range keys {
+		others = strings.Replace(others, " "+key+" ", " ", 1)
+	}
+	others = strings.NewReplacer("slurm { } ", "", "jobs { } ", "", "priority { } ", "").Replace(others)
+	if others != words(released) {
 		c.t.Fatalf("the specification was:\n%s\nand is:\n%s", released, export)
 	}
 }

@@ -68,7 +68,7 @@ func newContainerNode(t *testing.T, binary string) *containerNode {
 	testenv.Program(t, "mksquashfs", "squashfs-tools")
 	mirror := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))
 	t.Cleanup(mirror.Close)
-	n := &containerNode{newCluster(t, binary, logStores[0]), mirror.Listener.Addr().String(), testenv.Program(t, "busybox", "busybox-static")}
+	n := &containerNode{newCluster(t, binary), mirror.Listener.Addr().String(), testenv.Program(t, "busybox", "busybox-static")}
 	n.agentBlocks = fmt.Sprintf(`containers {
   scope      = "global"
   data_dir   = %q

@@ -22,18 +22,20 @@ qos "short" {
 licenses = "matlab:2"
 `
 
-// TestDataOfTheRelease kills the released controller and agent, and starts the current ones on their directories.
+// TestDataOfTheRelease kills the last release's controller and agent, and starts the current ones on their directories.
 // The rolling upgrade of a live cluster is in test/e2e/upgrade_test.go.
 func TestDataOfTheRelease(t *testing.T) {
 	t.Parallel()
-	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
-		for _, logStore := range logStores {
-			t.Run(logStore, func(t *testing.T) {
-				t.Parallel()
-				testUpgrade(t, release, newCluster(t, release.Binary(t), logStore))
-			})
-		}
-	})
+	release := testenv.LastRelease()
+	for _, logStore := range logStoresOf(release) {
+		t.Run(logStore, func(t *testing.T) {
+			t.Parallel()
+			c := newCluster(t, release.Binary(t))
+			c.raftKeys = logStoreKey(logStore)
+			c.configure("1s", "")
+			testUpgrade(t, release, c)
+		})
+	}
 }
 
 func testUpgrade(t *testing.T, release testenv.Version, c *cluster) {

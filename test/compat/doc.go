@@ -1,6 +1,6 @@
-// Package compat checks this source tree against every release (testenv.Releases): the Go API, the protobuf schema,
-// commands, flags and their abbreviations, configuration keys, metrics, plugins and stored data.
+// Package compat checks this source tree against the programs of the last release, and the data of every release.
 //
-// Most tests have the build tag "compat" and derive their expectations from the releases in the git history. Run them
-// with `make compat`. TestFixtures needs no history: it opens the files in testdata that each release's binary wrote.
+// The tests with the build tag "compat" build the last release from the git history, and compare what its manual shows:
+// the Go API, the protobuf schema, commands, flags, metrics and plugins. Run them with `make compat`. The tests of
+// fixtures need no history: they open the files in testdata that each release's binary wrote.
 package compat

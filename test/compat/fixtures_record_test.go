@@ -36,9 +36,9 @@ tls {
 
 // record runs a release's controller and agent, kills them, and packs their files. The commands whose output it keeps
 // must print the same on any machine, for any user and at any later time.
-func record(t *testing.T, release testenv.Version, logStore, archive string) {
+func record(t *testing.T, release testenv.Version, archive string) {
 	db := postgrestest.New(t)
-	c := newCluster(t, release.Binary(t), logStore)
+	c := newCluster(t, release.Binary(t))
 	check(t, os.Symlink(c.binary, filepath.Join(c.dir, "rowel")))
 	if release.Level >= 6 {
 		c.binary = filepath.Join(c.dir, "rowel") // a job stores its command line
@@ -89,15 +89,11 @@ func record(t *testing.T, release testenv.Version, logStore, archive string) {
 		f.HeldComponents = c.submit("true", "--hold", ":", "--partition=second", "--cpus-per-task=2")
 		reads = append(reads, "job show "+f.HeldComponents)
 	}
-	// A snapshot adds two copies of the budget's module, so one fixture has the budget there and the other only in the log.
-	if release.Level >= 6 && logStore == logStores[0] {
+	if release.Level >= 6 {
 		c.recordBudget(release)
 	}
 	c.rowel("snapshot", "save", "backup.snap")
 	c.await("SnapshotService.Save", "audit", "--json")
-	if release.Level >= 6 && logStore != logStores[0] {
-		c.recordBudget(release)
-	}
 	inLog := c.submit("true", "--hold", "--dependency=afterok:"+f.Held, "--time=5", "--mem=10M")
 	lock := writeFile(t, c.dir, "lock", "")
 	running := c.submit(`./rowel run --job-name=late sh -c 'echo started; while test -e lock; do sleep 0.2; done'; exit 4`)

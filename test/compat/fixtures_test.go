@@ -41,20 +41,20 @@ func TestFixtures(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
 	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
-		for _, logStore := range logStores {
+		for _, logStore := range logStoresOf(release) {
 			t.Run(logStore, func(t *testing.T) {
 				t.Parallel()
 				archive := filepath.Join(sourceTree(t), "test/compat/testdata", release.Name+"-"+logStore+".tar.gz")
 				if _, err := os.Stat(archive); err != nil && *update {
-					record(t, release, logStore, archive)
+					record(t, release, archive)
 				} else if err != nil {
 					t.Fatalf("%v; run: make compat TESTFLAGS=-update", err)
 				}
 				testFixture(t, release, logStore, archive)
-				if logStore == logStores[0] {
+				if logStore == bolt {
 					t.Run("PostgreSQL", func(t *testing.T) { testArchive(t, logStore, archive, "archive.sql") })
 				}
-				if logStore == logStores[0] && release.Level >= 6 {
+				if logStore == bolt && release.Level >= 6 {
 					t.Run("PostgreSQL schema 3", func(t *testing.T) { testArchive(t, logStore, archive, "archive-3.sql") })
 				}
 			})
@@ -63,7 +63,8 @@ func TestFixtures(t *testing.T) {
 }
 
 func unpack(t *testing.T, logStore, archive string) (c *cluster, f fixture) {
-	c = newCluster(t, testenv.Binary(t), logStore)
+	c = newCluster(t, testenv.Binary(t))
+	c.raftKeys = logStoreKey(logStore)
 	c.configure("1h", "")
 	run(t, c.dir, "tar", "--touch", "--no-same-owner", "-xzf", archive) // the agent drops old output
 	text, err := os.ReadFile(filepath.Join(c.dir, "fixture.json"))

@@ -20,31 +20,48 @@ import (
 
 const module = "github.com/rowelhq/rowel"
 
-// allowedChanges matches the changes that apidiff calls incompatible, but that are the purpose of the name, or have an
-// upgrade step in docs/upgrading.md.
-var allowedChanges = regexp.MustCompile(`^Rowel/(core/wire\.FeatureLevel|sdk/abi\.Minor): value changed|` +
-	`^Rowel/core\.Awaited: old is comparable, new is not`)
+// intendedChanges are the changes that apidiff calls incompatible, as regular expressions, with their reasons.
+var intendedChanges = map[string]string{
+	`^Rowel/(core/wire\.FeatureLevel|sdk/abi\.Minor): value changed`: "that is the purpose of the name",
+}
 
-// meantForImport matches the packages that docs/go-client.md lists, without the module's path.
-var meantForImport = regexp.MustCompile(
-	`^/(core|core/(api/client|cluster|wire|wire/wireconnect)|sdk|sdk/.*|plugins/luascript|kubernetes/api/v1alpha1)$`)
+func isIntended(change string) bool {
+	for pattern := range intendedChanges {
+		if regexp.MustCompile(pattern).MatchString(change) {
+			return true
+		}
+	}
+	return false
+}
 
+// The packages that docs/go-client.md lists, without the module's path.
+var (
+	// The manual refers to the Go documentation of these, so all their names count.
+	wholePackages = regexp.MustCompile(`^/(core/api/client|sdk|sdk/.*|plugins/luascript|kubernetes/api/v1alpha1)$`)
+
+	// Of these, the names count that the manual spells, and the types that other names expose. TestProtobufSchema covers
+	// the generated code.
+	partialPackages = regexp.MustCompile(`^/core(/cluster|/wire|/wire/wireconnect)?$`)
+)
+
+// TestGoAPI compares the Go names that the last release's manual shows.
 func TestGoAPI(t *testing.T) {
 	t.Parallel()
+	release := testenv.LastRelease()
+	shown := namesInManual(t, release, `\b(core|cluster|wire|wireconnect)\.[A-Z]\w*`)
 	for _, tc := range []struct {
 		name               string
 		patterns, platform []string
 	}{
-		{"both modules", []string{"./...", "./kubernetes/..."}, nil},
+		{"both modules", []string{"./...", "./kubernetes/api/..."}, nil},
 		{"SDK for WebAssembly", []string{"./sdk/..."}, []string{"GOOS=wasip1", "GOARCH=wasm"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			current := loadAPI(t, sourceTree(t), tc.patterns, tc.platform...)
-			for _, release := range testenv.ChosenReleases(t) { // in sequence, so that shared packages are compiled once
-				for _, change := range incompatibleChanges(loadAPI(t, release.Tree(t), tc.patterns, tc.platform...), current) {
-					if !allowedChanges.MatchString(change) {
-						t.Errorf("since %s: %s", release.Name, change)
-					}
+			released := loadAPI(t, release.Tree(t), shown, tc.patterns, tc.platform...)
+			current := loadAPI(t, sourceTree(t), shown, tc.patterns, tc.platform...)
+			for _, change := range incompatibleChanges(released, current) {
+				if !isIntended(change) {
+					t.Errorf("since %s: %s", release.Name, change)
 				}
 			}
 		})
@@ -61,7 +78,7 @@ func TestClientBuildsForMacOS(t *testing.T) {
 func loadPackages(t *testing.T, tree string, patterns []string, platform ...string) []*packages.Package {
 	t.Helper()
 	workspace := "off"
-	if slices.Contains(patterns, "./kubernetes/...") { // see kubernetes/test/go.work
+	if slices.Contains(patterns, "./kubernetes/api/...") { // see kubernetes/test/go.work
 		workspace = writeFile(t, t.TempDir(), "go.work",
 			fmt.Sprintf("go 1.27.0\nuse %q\nuse %q\n", tree, filepath.Join(tree, "kubernetes")))
 	}
@@ -90,21 +107,23 @@ func incompatibleChanges(released, current *types.Package) (messages []string) {
 	return messages
 }
 
-// loadAPI returns the matching public packages as one package, with names such as "Rowel/core/api.Client".
+// loadAPI returns the matching public packages as one package, with names such as "Rowel/sdk.Plugin". shown has the
+// names of partialPackages that count, such as "core.KindOf".
 //
 // apidiff compares the types of other packages by name only. It would report every type that moved behind an alias,
 // and check none of its fields and methods. Within one package it follows aliases and compares both.
-func loadAPI(t *testing.T, tree string, patterns []string, platform ...string) *types.Package {
+func loadAPI(t *testing.T, tree string, shown map[string]bool, patterns []string, platform ...string) *types.Package {
 	t.Helper()
 	merged := types.NewPackage(module, "rowel")
 	for _, loaded := range loadPackages(t, tree, patterns, platform...) {
 		if loaded.Name == "main" {
 			continue
 		}
-		pkg, isInternal := loaded.Types, strings.Contains(loaded.PkgPath+"/", "/internal/")
-		isPublic := !isInternal && meantForImport.MatchString(strings.TrimPrefix(loaded.PkgPath, module))
+		pkg, dir := loaded.Types, strings.TrimPrefix(loaded.PkgPath, module)
+		isWhole := wholePackages.MatchString(dir) && !strings.Contains(dir+"/", "/internal/")
 		for _, name := range pkg.Scope().Names() {
-			object, path := pkg.Scope().Lookup(name), strings.TrimPrefix(pkg.Path(), module)+"."+name
+			object, path := pkg.Scope().Lookup(name), dir+"."+name
+			isPublic := isWhole || (partialPackages.MatchString(dir) && shown[pkg.Name()+"."+name])
 			if isPublic && object.Exported() {
 				merged.Scope().Insert(moveObject(object, merged, "Rowel"+path))
 			} else {
@@ -141,7 +160,7 @@ func TestMovedTypesAreComparedThroughTheirAliases(t *testing.T) {
 		writeFile(t, dir, "sdk/a/a.go", "package a;"+a)
 		writeFile(t, dir, "sdk/b/b.go", "package b;"+b)
 		writeFile(t, dir, "internal/m/m.go", "package m;"+moved)
-		return loadAPI(t, dir, []string{"./..."})
+		return loadAPI(t, dir, nil, []string{"./..."})
 	}
 	const (
 		original = "type T struct{ F int }; func (T) M(int) {}"

@@ -12,7 +12,7 @@ import (
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
-var update = flag.Bool("update", false, "add the fixtures and the abbreviations of a new release")
+var update = flag.Bool("update", false, "add the fixtures of a new release")
 
 func check(t *testing.T, err error) {
 	t.Helper()

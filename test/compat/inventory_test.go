@@ -20,8 +20,6 @@ import (
 type inventory struct {
 	Commands map[string][]option // by path, once for each alias: "rowel node drain"
 	Keys     []string            // of the configuration and the specification
-
-	Meanings map[string]map[string]string // by command or "#SBATCH", then by the word after "--": the option's name
 }
 
 type option struct {
@@ -82,18 +80,13 @@ func storeInventory(t *testing.T, release testenv.Version, path string) {
 
 // takeInventory builds and runs the inventory program in the source tree of a version.
 func takeInventory(root, tree, version string) ([]byte, error) {
-	parser := filepath.Join(root, "test/compat/testdata/parse-"+version+".go")
-	if _, err := os.Stat(parser); err != nil {
-		parser = filepath.Join(root, "test/compat/testdata/parse.go")
-	}
 	binary := filepath.Join(root, "bin", "test", "inventory-"+version)
 	unlock, err := testenv.Lock(binary)
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
-	overlay := fmt.Appendf(nil, `{"Replace": {"cmd/rowel/compat.go": %q, "cmd/rowel/compat_parse.go": %q}}`,
-		filepath.Join(root, "test/compat/testdata/inventory.go"), parser)
+	overlay := fmt.Appendf(nil, `{"Replace": {"cmd/rowel/compat.go": %q}}`, filepath.Join(root, "test/compat/testdata/inventory.go"))
 	if err := os.WriteFile(binary+".json", overlay, 0o644); err != nil {
 		return nil, err
 	}

@@ -49,13 +49,9 @@ jq -r .recovery_key init.json | on ctl-1 rowel init prod --restore current.backu
 directories | diff saved.modes -
 `
 
-// TestMachinesOfTheRelease upgrades machines that a release's "rowel init" and "rowel join" have set up, and then
+// TestMachinesOfTheRelease upgrades machines that the last release's "rowel init" and "rowel join" have set up, and
 // rebuilds their cluster. No stored fixture can do that: it would have private keys, and its certificates would expire.
 func TestMachinesOfTheRelease(t *testing.T) {
 	t.Parallel()
-	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
-		if release.Level >= 8 {
-			onMachines(t, release, setUpByRelease+upgradeAndRebuild)
-		}
-	})
+	onMachines(t, testenv.LastRelease(), setUpByRelease+upgradeAndRebuild)
 }

@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"cmp"
 	"io/fs"
 	"maps"
 	"os"
@@ -13,8 +14,19 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/test/testenv"
 )
+
+// namesInManual returns the matches of a regular expression in a release's README.md and docs.
+func namesInManual(t *testing.T, release testenv.Version, pattern string) map[string]bool {
+	t.Helper()
+	names := map[string]bool{}
+	for _, name := range strings.Fields(run(t, release.Tree(t), "grep", "-rhoP", "--include=*.md", "-e", pattern, "README.md", "docs")) {
+		names[name] = true
+	}
+	return names
+}
 
 // keeps reports the released names that are no longer current.
 func keeps(t *testing.T, kind string, released, current []string) {
@@ -30,20 +42,31 @@ func keeps(t *testing.T, kind string, released, current []string) {
 	}
 }
 
-func TestCommandsFlagsAndKeys(t *testing.T) {
-	t.Parallel()
-	testenv.EachRelease(t, testCommandsFlagsAndKeys)
+// removedFlags are the flags of the last release's manual that went on purpose, with the reason. A key is "--flag" for
+// every command, or "rowel COMMAND --flag".
+var removedFlags = map[string]string{
+	"--patience":            "the former spelling of --retry-timeout",
+	"rowel simulate --gate": "the former spelling of --rule",
 }
 
-func testCommandsFlagsAndKeys(t *testing.T, release testenv.Version) {
-	released := releasedInventory(t, release)
-	current := currentInventory(t)
-	keeps(t, "key", released.Keys, current.Keys)
+// TestCommandsAndFlags requires the last release's commands, and each flag that its manual shows.
+func TestCommandsAndFlags(t *testing.T) {
+	t.Parallel()
+	release := testenv.LastRelease()
+	released, current := releasedInventory(t, release), currentInventory(t)
+	shown := namesInManual(t, release, `--[a-zA-Z][\w-]*`)
 	keeps(t, "command", slices.Sorted(maps.Keys(released.Commands)), slices.Sorted(maps.Keys(current.Commands)))
 	for path, options := range released.Commands {
 		var flags []string
 		for _, o := range options {
 			if strings.HasSuffix(o.Type, ".refusedFlag") { // a Slurm option that the release rejects
+				continue
+			}
+			o.Names = slices.DeleteFunc(o.Names, func(name string) bool {
+				isRemoved := removedFlags["--"+name] != "" || removedFlags[path+" --"+name] != ""
+				return isRemoved || (len(name) > 1 && !shown["--"+name])
+			})
+			if len(o.Names) == 0 {
 				continue
 			}
 			if !slices.ContainsFunc(current.Commands[path], o.keptBy) {
@@ -79,6 +102,52 @@ func parses(t *testing.T, path string, flags ...string) {
 	}
 }
 
+// TestKeysOfEveryRelease requires that a key which this version lacks is retired: a file may have it, and gets a warning.
+func TestKeysOfEveryRelease(t *testing.T) {
+	t.Parallel()
+	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
+		released, current := releasedInventory(t, release).Keys, currentInventory(t).Keys
+		if len(released) == 0 {
+			t.Error("found no key in the release")
+		}
+		for _, key := range released {
+			isBlock := slices.ContainsFunc(released, func(other string) bool { return strings.HasPrefix(other, key+".") })
+			if !isBlock && !slices.Contains(current, key) {
+				checkRetired(t, key)
+			}
+		}
+	})
+}
+
+// retiredValues has a valid value of each retired key that is not a boolean, other than its default.
+var retiredValues = map[string]string{"config.raft.log_store": `"raft-wal"`}
+
+// checkRetired parses a file with one key, such as "spec.partitions.jobs.recount_licenses".
+func checkRetired(t *testing.T, key string) {
+	t.Helper()
+	names := strings.Split(key, ".")
+	file, blocks, name := names[0], names[1:len(names)-1], names[len(names)-1]
+	text := name + " = " + cmp.Or(retiredValues[key], "false") + "\n"
+	for _, block := range slices.Backward(blocks) {
+		if block == "partitions" {
+			block = `partition "main"`
+		}
+		text = block + " {\n" + text + "}\n"
+	}
+
+	var err error
+	if file == "spec" {
+		_, err = config.ParseSpec("spec.hcl", []byte(text))
+	} else {
+		_, err = config.Parse("config.hcl", []byte(text))
+	}
+	if err != nil {
+		t.Errorf("key %q is no longer accepted: %v", key, err)
+	} else if len(config.RetiredKeys(file+".hcl", []byte(text))) != 1 {
+		t.Errorf("key %q has no effect, and no warning says so", key)
+	}
+}
+
 func TestSlurmLinks(t *testing.T) {
 	t.Parallel()
 	links := func(t *testing.T, binary string) []string {
@@ -88,9 +157,7 @@ func TestSlurmLinks(t *testing.T) {
 		check(t, err)
 		return names
 	}
-	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
-		keeps(t, "Slurm command", links(t, release.Binary(t)), links(t, testenv.Binary(t)))
-	})
+	keeps(t, "Slurm command", links(t, testenv.LastRelease().Binary(t)), links(t, testenv.Binary(t)))
 }
 
 // In every version, a test in core/controller compares the manual with the metrics that are served.
@@ -98,13 +165,8 @@ func TestMetricNamesAndTypes(t *testing.T) {
 	t.Parallel()
 	metrics := func(t *testing.T, tree string) []string {
 		page, err := os.ReadFile(filepath.Join(tree, "docs", "reference", "metrics.md"))
-		if os.IsNotExist(err) { // up to 0.4.0
-			page, err = os.ReadFile(filepath.Join(tree, "docs", "metrics.md"))
-		}
 		check(t, err)
 		return regexp.MustCompile(`(?m)^\| rowel_[^|]+\| \w+`).FindAllString(string(page), -1)
 	}
-	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
-		keeps(t, "metric", metrics(t, release.Tree(t)), metrics(t, sourceTree(t)))
-	})
+	keeps(t, "metric", metrics(t, testenv.LastRelease().Tree(t)), metrics(t, sourceTree(t)))
 }

@@ -11,11 +11,8 @@ import (
 
 func TestPluginsOfTheReleasedSDK(t *testing.T) {
 	t.Parallel()
-	testenv.EachRelease(t, testPlugins)
-}
-
-func testPlugins(t *testing.T, release testenv.Version) {
-	c := newCluster(t, testenv.Binary(t), "bbolt")
+	release := testenv.LastRelease()
+	c := newCluster(t, testenv.Binary(t))
 	c.start("controller")
 	c.start("agent")
 	c.await("n1", "nodes")

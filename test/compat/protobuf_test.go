@@ -18,9 +18,5 @@ func TestProtobufSchema(t *testing.T) {
 	if *bufCommand == "" {
 		testenv.Missing(t, "the flag -buf, which make compat sets")
 	}
-	for _, release := range testenv.ChosenReleases(t) { // in sequence, so that buf is compiled once
-		t.Run(release.Name, func(t *testing.T) {
-			run(t, sourceTree(t), append(strings.Fields(*bufCommand), "breaking", "--against", release.Tree(t))...)
-		})
-	}
+	run(t, sourceTree(t), append(strings.Fields(*bufCommand), "breaking", "--against", testenv.LastRelease().Tree(t))...)
 }

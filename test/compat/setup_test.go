@@ -104,7 +104,7 @@ func TestSetupFixtures(t *testing.T) {
 			t.Fatalf("%v; run: make compat TESTFLAGS=-update", err)
 		}
 
-		c := newCluster(t, testenv.Binary(t), logStores[0])
+		c := newCluster(t, testenv.Binary(t))
 		run(t, c.dir, "tar", "--no-same-owner", "-xzf", archive)
 		imported, err := filepath.Glob(c.dir + "/*/etc/rowel/*/*.hcl")
 		check(t, err)

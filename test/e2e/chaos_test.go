@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -125,9 +124,9 @@ type chaosHost struct {
 func newChaos(t *testing.T, seed uint64) *chaos {
 	random := rand.New(rand.NewPCG(seed, 0))
 	c := &chaos{lan: newLAN(t, seed%3 != 0), random: random, grown: random.IntN(2) == 0}
-	store := []string{config.LogStoreBolt, config.LogStoreBolt, config.LogStoreRaftWAL}[c.random.IntN(3)]
-	c.raft = fmt.Sprintf("log_store = %q\nsnapshot_threshold = 16\nsnapshot_interval = \"1s\"\ntrailing_logs = 8\non_removed = \"wait\"\n", store)
-	c.logf("log store %s, founder without peers %v, TLS %v", store, c.grown, c.secure != nil)
+	c.random.IntN(3) // unused; without it, each seed would stand for other faults
+	c.raft = "snapshot_threshold = 16\nsnapshot_interval = \"1s\"\ntrailing_logs = 8\non_removed = \"wait\"\n"
+	c.logf("founder without peers %v, TLS %v", c.grown, c.secure != nil)
 	for host, m := range c.machines {
 		if c.hosts = append(c.hosts, &chaosHost{machine: m}); host >= lanControllers {
 			mountSpool(t, m.data)

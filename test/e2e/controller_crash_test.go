@@ -2,42 +2,31 @@ package e2e
 
 import (
 	"context"
-	"fmt"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/config"
 )
 
 // TestKilledControllerForgetsNothingAcknowledged kills the only controller at random moments of a stream
-// of submissions, with its log kept in either way.
+// of submissions.
 func TestKilledControllerForgetsNothingAcknowledged(t *testing.T) {
 	t.Parallel()
-	for _, log := range []string{config.LogStoreBolt, config.LogStoreRaftWAL} {
-		t.Run(log, func(t *testing.T) {
-			t.Parallel()
-			c := newClusterWith(t, 1, fmt.Sprintf("  log_store = %q\n", log), "")
-			if text := c.replicas[0].log.String(); strings.Contains(text, "lose up to 1,024") != (log == config.LogStoreRaftWAL) {
-				t.Errorf("want a warning about lost entries for raft-wal only:\n%s", text)
-			}
-			c.addAgent("n1", 4)
-			marks, random := marksDir(t, c), seeded(t)
-			got := &acknowledged{names: make(map[core.JobID]string)}
-			ctx, cancel := context.WithCancel(t.Context())
-			group := c.submitUntil(ctx, 4, got, marks)
-			for range 10 {
-				<-time.After(time.Duration(50+random.IntN(500)) * time.Millisecond)
-				got.duringBurst(c.replicas[0].kill)
-				c.replicas[0].start()
-				eventually(t, hangTimeout, "the controller is ready again", c.replicas[0].ready)
-			}
-			cancel()
-			group.Wait()
-			c.checkRanOnce(got, marks)
-		})
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 4)
+	marks, random := marksDir(t, c), seeded(t)
+	got := &acknowledged{names: make(map[core.JobID]string)}
+	ctx, cancel := context.WithCancel(t.Context())
+	group := c.submitUntil(ctx, 4, got, marks)
+	for range 10 {
+		<-time.After(time.Duration(50+random.IntN(500)) * time.Millisecond)
+		got.duringBurst(c.replicas[0].kill)
+		c.replicas[0].start()
+		eventually(t, hangTimeout, "the controller is ready again", c.replicas[0].ready)
 	}
+	cancel()
+	group.Wait()
+	c.checkRanOnce(got, marks)
 }
 
 // TestSmokeKilledLeaderLosesNothingAcknowledged kills the leader of three while clients that know all three go on

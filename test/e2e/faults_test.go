@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/config"
 )
 
 // smallDisk lets a controller live on a small disk to the last byte, and makes a stall a
@@ -197,25 +195,16 @@ func TestReplicaThatCannotApplyAnEntryDiesOfIt(t *testing.T) {
 }
 
 // TestPowerCutsLoseNothingAcknowledged cuts the power of a machine at random moments of
-// a stream of submissions and starts from what its disk then holds, with the log kept in either way.
+// a stream of submissions and starts from what its disk then holds.
 func TestPowerCutsLoseNothingAcknowledged(t *testing.T) {
 	t.Parallel()
-	for _, log := range []string{config.LogStoreBolt, config.LogStoreRaftWAL} {
-		t.Run(log, func(t *testing.T) {
-			t.Parallel()
-			cutPower(t, log)
-		})
-	}
-}
-
-func cutPower(t *testing.T, log string) {
 	cuts := 4
 	if os.Getenv("ROWEL_TORTURE") != "" {
 		cuts = 200
 	}
 	random := seeded(t)
 	d := newDisk(t, 128)
-	c := newClusterWith(t, 1, smallDisk+fmt.Sprintf("  log_store = %q\n", log), "", d)
+	c := newClusterWith(t, 1, smallDisk, "", d)
 	r := c.replicas[0]
 	command(t, "sync", "--file-system", d.path) // the machine code of the policy survives: to compile it at each start takes longest
 	var acknowledged []core.JobID

@@ -12,10 +12,8 @@ import (
 // runClient runs testdata/clients/NAME.sh on a cluster of two nodes.
 func runClient(t *testing.T, name, want string, variables ...string) {
 	t.Helper()
-	inEachMode(t, func(t *testing.T, spec string) {
-		c := startCluster(t, spec, []string{"n0", "n1"}, append(variables, "OWN_HOSTNAMES=1")...)
+		c := startCluster(t, defaultSpec, []string{"n0", "n1"}, append(variables, "OWN_HOSTNAMES=1")...)
 		c.want(t, readFile(t, "testdata/clients/"+name+".sh"), want)
-	})
 }
 
 func TestSubmitit(t *testing.T) {

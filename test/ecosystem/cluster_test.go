@@ -27,10 +27,7 @@ type cluster struct {
 	environment []string
 }
 
-const (
-	defaultSpec = `partition "main" { default = true }` + "\n"
-	strictSpec  = defaultSpec + "slurm { strict = true }\n"
-)
+const defaultSpec = `partition "main" { default = true }` + "\n"
 
 // startCluster runs a cluster until the test ends. The variables are added to the environment of all its processes.
 func startCluster(t *testing.T, spec string, nodes []string, variables ...string) *cluster {

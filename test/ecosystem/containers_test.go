@@ -79,7 +79,7 @@ func startContainerSite(t *testing.T, settings string, variables ...string) *clu
 	testenv.Program(t, "ssh", "openssh-client")
 	compiler := testenv.Program(t, "mpicc.openmpi", "libopenmpi-dev")
 	variables = append(variables, "MORE_CONFIG="+settings, "OWN_HOSTNAMES=1", "SSHD="+testenv.Program(t, "sshd", "openssh-server"))
-	c := startCluster(t, strictSpec, []string{"n0", "n1"}, append(variables, mpiSettings...)...)
+	c := startCluster(t, defaultSpec, []string{"n0", "n1"}, append(variables, mpiSettings...)...)
 	mustRun(t, compiler, "-o", filepath.Join(c.dir, "world"), "testdata/world.c")
 	c.want(t, containerFunctions+"prepare_node && echo ready", "ready\n")
 	return c

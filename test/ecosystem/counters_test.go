@@ -18,7 +18,7 @@ func TestDiskIOAndEnergy(t *testing.T) {
 			must(t, os.WriteFile(dir+"/"+file, []byte(text+"\n"), 0o644))
 		}
 	}
-	c := startCluster(t, strictSpec, []string{"n0", "n1"}, "ZONES="+root+"/sys/class/powercap",
+	c := startCluster(t, defaultSpec, []string{"n0", "n1"}, "ZONES="+root+"/sys/class/powercap",
 		"SHARED_DIR="+root, fmt.Sprintf("AGENT_n0=hardware_root = %q\ngpu_usage_interval = \"1s\"\ncontrol_groups = \"off\"", root))
 	// Each counter gains 3000 J and wraps. Two of them count, and the job has a quarter of the node.
 	c.want(t, `cat >job <<-'E'

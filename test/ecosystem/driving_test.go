@@ -41,28 +41,20 @@ srun -N2 sh -c "if [ \$SLURM_PROCID = 0 ]; then $stays; else $exits; fi" 2>error
 appears up0; appears up1
 `
 
-func TestSrunAnswersSignalsAsTheSiteHasChosen(t *testing.T) {
+func TestSrunListsTasksOnInterruptAndKillsThemAfterTerm(t *testing.T) {
 	t.Parallel()
-	t.Run("new cluster", func(t *testing.T) {
-		startCluster(t, strictSpec, []string{"n0", "n1"}).want(t, signalled+`
-			answered() { [ "$(grep -c 'one more within' errors)" = $sent ]; }
-			lists() { kill -INT $!; ((sent += 1)); eventually answered; sleep 1.1; grep -q 'task 1: exited' errors; }
-			eventually lists; tail -n3 errors
-			kill -TERM $!; wait $!; echo $?; ls INT TERM; grep -c 'after SIGTERM' errors`,
+		startCluster(t, defaultSpec, []string{"n0", "n1"}).want(t, signalled+`
+		answered() { [ "$(grep -c 'one more within' errors)" = $sent ]; }
+		lists() { kill -INT $!; ((sent += 1)); eventually answered; sleep 1.1; grep -q 'task 1: exited' errors; }
+		eventually lists; tail -n3 errors
+		kill -TERM $!; wait $!; echo $?; ls INT TERM; grep -c 'after SIGTERM' errors`,
 			"srun: interrupt (one more within 1 sec to abort)\nsrun: StepId=1.0 task 0: running\nsrun: StepId=1.0 task 1: exited\n137\nTERM\n1\n")
-	})
-	t.Run("upgraded cluster", func(t *testing.T) {
-		spec := defaultSpec + "slurm {\nstrict = true\nforward_interrupt = true\nkill_after_term = false\n}\n"
-		startCluster(t, spec, []string{"n0", "n1"}).want(t, signalled+`
-			kill -INT $!; appears INT; kill -TERM $!; appears TERM
-			sleep 6; touch done; wait $!; echo $? # kill_wait is 5s`, "0\n")
-	})
 }
 
 // The epilog sends its signal between the end of the step and the release of the job.
 func TestInterruptAfterAnAbortKeepsTheTasksExitCode(t *testing.T) {
 	t.Parallel()
-	startCluster(t, strictSpec, []string{"n0"}).want(t, `set -m
+	startCluster(t, defaultSpec, []string{"n0"}).want(t, `set -m
 		printf '#!/bin/sh\nsleep 0.2; kill -INT $PPID' >epilog; chmod +x epilog
 		srun --epilog=./epilog sh -c 'touch up; exec sleep 600' 2>errors &
 		appears up
@@ -73,19 +65,19 @@ func TestInterruptAfterAnAbortKeepsTheTasksExitCode(t *testing.T) {
 
 func TestBatchScriptHasItsOwnPID(t *testing.T) {
 	t.Parallel()
-	startCluster(t, strictSpec, []string{"n0"}).want(t, `users_job <<<'[[ $SLURM_TASK_PID == $$ ]] && echo same'`, "same\n")
+	startCluster(t, defaultSpec, []string{"n0"}).want(t, `users_job <<<'[[ $SLURM_TASK_PID == $$ ]] && echo same'`, "same\n")
 }
 
 func TestUserIsAddedDespiteAForeignDefaultAccount(t *testing.T) {
 	t.Parallel()
-	startCluster(t, strictSpec, []string{"n0"}).want(t, `sacctmgr -i add account a,b,other >&2
+	startCluster(t, defaultSpec, []string{"n0"}).want(t, `sacctmgr -i add account a,b,other >&2
 		sacctmgr -i add user ann Account=a,b DefaultAccount=other 2>&1 | grep -c 'not associated'
 		sacctmgr -nP show user ann format=user,defaultaccount`, "1\nann|a\n")
 }
 
 func TestFiltersFindNamesInCapitals(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, strictSpec, []string{"n0"})
+	c := startCluster(t, defaultSpec, []string{"n0"})
 	c.want(t, `{ sacctmgr -i add account ABC1; sacctmgr -i add qos FAST; sacctmgr -i add user root Account=ABC1 QOS=FAST; } >&2
 		for _ in 1 2 3; do sbatch -A ABC1 -q FAST --wrap 'sleep 600' >&2; done
 		squeue -h -A ABC1 -q FAST -Si -o %i | xargs
@@ -97,7 +89,7 @@ func TestFiltersFindNamesInCapitals(t *testing.T) {
 
 func TestNodeListLongerThanTheCountOffersAChoice(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, strictSpec, []string{"n0", "n1", "n2", "n3"})
+	c := startCluster(t, defaultSpec, []string{"n0", "n1", "n2", "n3"})
 	c.want(t, `sbatch -w n1 --exclusive --wrap 'sleep 600' >&2
 		nodes() { users_job "$@" <<<'echo $SLURM_JOB_NODELIST'; }
 		nodes -N1 -w n1,n3

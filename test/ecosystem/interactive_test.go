@@ -8,7 +8,6 @@ import (
 
 const interactiveSpec = `partition "main" {}
 slurm {
-  strict               = true
   use_interactive_step = true
 }
 `

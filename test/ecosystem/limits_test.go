@@ -33,7 +33,7 @@ func TestStepThatExhaustsALimitOfItsJobEndsAlone(t *testing.T) {
 		testenv.Missing(t, "cgroups: %s", lack)
 	}
 	const setting = "=max_processes = 300"
-	c := startCluster(t, strictSpec, []string{"n0", "n1"}, "AGENT_n0"+setting, "AGENT_n1"+setting)
+	c := startCluster(t, defaultSpec, []string{"n0", "n1"}, "AGENT_n0"+setting, "AGENT_n1"+setting)
 	for name, test := range map[string]struct{ script, want string }{
 		"memory": {
 			`for _ in $(seq 50); do dd if=/dev/zero bs=6M count=1 2>&- | sleep 600 & done; wait`, "Out Of Memory\nbash|OUT_OF_MEMORY\n",

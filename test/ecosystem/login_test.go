@@ -11,10 +11,6 @@ import (
 // An ordinary user works on a TLS cluster without a credential or a ROWEL_ variable.
 func TestLoginNode(t *testing.T) {
 	t.Parallel()
-	inEachMode(t, testLoginNode)
-}
-
-func testLoginNode(t *testing.T, spec string) {
 	testenv.Program(t, "setpriv", "util-linux")
 	prolog := filepath.Join(t.TempDir(), "prolog")
 	must(t, os.WriteFile(prolog, []byte(`#!/bin/sh
@@ -23,7 +19,7 @@ cd "$SLURM_JOB_WORK_DIR" || exit
 ../bin/scontrol show job "$SLURM_JOB_ID" >prolog.out 2>&1
 ../bin/rowel node remove n9 >>prolog.out 2>&1 || true
 `), 0o755))
-	c := startCluster(t, spec+`rights {
+	c := startCluster(t, defaultSpec+`rights {
 		  login_nodes = "login1"
 		  admins      = ["nobody"]
 		  others_jobs = "hidden"

@@ -81,11 +81,7 @@ END`, strings.Repeat(world("0"), 3) + "42\n" + world("00") + world("0"),
 
 func TestOpenMPI(t *testing.T) {
 	t.Parallel()
-	inEachMode(t, testOpenMPI)
-}
-
-func testOpenMPI(t *testing.T, spec string) {
-	testMPI(t, spec, "openmpi", "libopenmpi-dev",
+	testMPI(t, "openmpi", "libopenmpi-dev",
 		[]string{"LAUNCHER=mpirun.openmpi", "TYPE=pmix", "ON_THIS_NODE=--oversubscribe"},
 		mpiCase{"list", `srun --mpi=list 2>&1 | grep -cw pmix`, "1\n"},
 		mpiCase{
@@ -103,22 +99,18 @@ func testOpenMPI(t *testing.T, spec string) {
 
 func TestMPICH(t *testing.T) {
 	t.Parallel()
-	inEachMode(t, testMPICH)
-}
-
-func testMPICH(t *testing.T, spec string) {
-	testMPI(t, spec, "mpich", "libmpich-dev",
+	testMPI(t, "mpich", "libmpich-dev",
 		[]string{"LAUNCHER=mpiexec.mpich", "TYPE=pmi2", "ON_THIS_NODE=-launcher fork"},
 		mpiCase{"none", inJob(`SLURM_MPI_TYPE=none srun $WORLD`), strings.Repeat(world("0"), 4)},
 		mpiCase{"missing helper", inJob(`ROWEL_PMIX_HELPER=/missing srun $WORLD | sort`), world("0011")})
 }
 
 // testMPI runs one case at a time, because MPI ranks spin while they wait.
-func testMPI(t *testing.T, spec, library, debianPackage string, variables []string, own ...mpiCase) {
+func testMPI(t *testing.T, library, debianPackage string, variables []string, own ...mpiCase) {
 	compiler := testenv.Program(t, "mpicc."+library, debianPackage)
 	testenv.Program(t, "python3", "python3")
 	start := func(t *testing.T, extra ...string) *cluster {
-		c := startCluster(t, spec, []string{"n0", "n1"}, append(append(extra, mpiSettings...), variables...)...)
+		c := startCluster(t, defaultSpec, []string{"n0", "n1"}, append(append(extra, mpiSettings...), variables...)...)
 		program := filepath.Join(c.dir, "world")
 		mustRun(t, compiler, "-o", program, "testdata/world.c")
 		c.environment = append(c.environment, "WORLD="+program)

@@ -132,7 +132,7 @@ func startSSHSite(t *testing.T, variables ...string) *cluster {
 	pamFile, err := filepath.Abs("../../deploy/pam/rowel-ssh")
 	must(t, err)
 	variables = append(variables, "SSHD="+testenv.Program(t, "sshd", "openssh-server"), "PAM_FILE="+pamFile, "LOGIN_NODE=login1")
-	c := startCluster(t, strictSpec, []string{"n0", "n1"}, variables...)
+	c := startCluster(t, defaultSpec, []string{"n0", "n1"}, variables...)
 	must(t, os.WriteFile(filepath.Join(c.dir, "manual"), []byte(codeOfManual(t, "ssh.md", "pam_namespace")), 0o644))
 	c.want(t, privateFunctions+`sed -i "s|env.HOME|\"$HOME\"|" ~/n0.hcl # PAM lacks the variable
 mount -t tmpfs tmpfs /etc/security/namespace.d && start_sshd n0 n1 && echo ready`, "ready\n")

@@ -19,7 +19,7 @@ func TestSlurmRecordings(t *testing.T) {
 	// A script expects an empty cluster to itself.
 	idle := make(chan *cluster, 3)
 	for range cap(idle) {
-		idle <- startCluster(t, strictSpec, []string{"n0", "n1", "n2", "n3"})
+		idle <- startCluster(t, defaultSpec, []string{"n0", "n1", "n2", "n3"})
 	}
 	for _, script := range scripts {
 		name := strings.TrimSuffix(script, ".sh")

@@ -81,9 +81,8 @@ func TestSSH(t *testing.T) {
 	sshd := testenv.Program(t, "sshd", "openssh-server")
 	pamFile, err := filepath.Abs("../../deploy/pam/rowel-ssh")
 	must(t, err)
-	inEachMode(t, func(t *testing.T, spec string) {
 		hardware := fakeGPUs(t)
-		c := startCluster(t, spec+`rights { others_jobs = "hidden" }`, []string{"n0", "n1", "n2"},
+		c := startCluster(t, defaultSpec+`rights { others_jobs = "hidden" }`, []string{"n0", "n1", "n2"},
 			"SSHD="+sshd, "PAM_FILE="+pamFile, "LOGIN_NODE=login1", "AGENT_n2=direct_links = false",
 			"SHARED_DIR="+hardware, fmt.Sprintf("AGENT_n0=isolate_gpus = true\nhardware_root = %q", hardware))
 		const functions = ". $TESTDATA/sshd.sh\n"
@@ -94,7 +93,6 @@ func TestSSH(t *testing.T) {
 				c.want(t, functions+test.script+"\nscancel -p main; eventually no_jobs", test.want)
 			})
 		}
-	})
 }
 
 // fakeGPUs returns a hardware root with two AMD GPUs, whose device files are /dev/zero and /dev/full.

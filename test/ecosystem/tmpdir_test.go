@@ -2,14 +2,9 @@ package ecosystem
 
 import "testing"
 
-// privateTmpSpec has the key that an upgrade writes.
-const privateTmpSpec = defaultSpec + "slurm { private_tmpdir = true }\n"
-
 func TestTemporaryDirectoriesHaveOneNameOnAllNodes(t *testing.T) {
 	t.Parallel()
-	for spec, tmpdir := range map[string]string{strictSpec: "shared", privateTmpSpec: "private"} {
-		t.Run(tmpdir, func(t *testing.T) {
-			startCluster(t, spec, []string{"n0", "n1", "n2"}).want(t, `users_job -N2 : -N1 <<'END'
+	startCluster(t, defaultSpec, []string{"n0", "n1", "n2"}).want(t, `users_job -N2 : -N1 <<'END'
 [[ $TMPDIR == /tmp ]] && echo shared
 [[ $TMPDIR == "$SLURM_TMPDIR" ]] && echo private
 dirname "$SLURM_TMPDIR"
@@ -19,15 +14,13 @@ srun --het-group=0,1 sh -c 'cat "$0/a" "$1/b" "$TMPDIR/a" "$SLURM_TMPDIR/b"; sta
 	sort | uniq -c | xargs -L1
 END
 removed() { [[ -z $(find ../n?.var-tmp ../n?/spool/tmp -mindepth 1) ]]; }
-eventually removed`, tmpdir+"\n/var/tmp\n3 nobody:700\n12 staged\n")
-		})
-	}
+eventually removed`, "shared\n/var/tmp\n3 nobody:700\n12 staged\n")
 }
 
 // The directories are those of Slurm 24.11.
 func TestInheritedTmpDirIsCreatedOrReplaced(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, strictSpec, []string{"n0", "n1"})
+	c := startCluster(t, defaultSpec, []string{"n0", "n1"})
 	c.want(t, `show='cd "$TMPDIR" && mktemp -p . >/dev/null && stat -c "$TMPDIR %a" .'
 touch file; mkdir -m 555 closed
 printf '#!/bin/sh\necho export TMPDIR=/tmp/$0' >prolog; chmod +x prolog

@@ -61,9 +61,7 @@ func TestJAX(t *testing.T) {
 func TestRay(t *testing.T) {
 	t.Parallel()
 	variables := append(pythonSettings(t), "PYTHON="+pythonWith(t, "ray", "ROWEL_TEST_PYTHON_RAY"), "OWN_HOSTNAMES=1")
-	for spec, parent := range map[string]string{strictSpec: "/", privateTmpSpec: "/var/tmp"} {
-		startCluster(t, spec, []string{"n0", "n1"}, variables...).want(t, readFile(t, "testdata/clients/ray.sh"), "42 in "+parent+"\n")
-	}
+	startCluster(t, defaultSpec, []string{"n0", "n1"}, variables...).want(t, readFile(t, "testdata/clients/ray.sh"), "42 in /\n")
 }
 
 // Apptainer passes a job's variables on, but binds only /tmp, /var/tmp, the home and the working directory.
@@ -71,10 +69,8 @@ func TestApptainer(t *testing.T) {
 	t.Parallel()
 	prefix := filepath.Dir(filepath.Dir(testenv.Program(t, "apptainer", "apptainer of conda-forge")))
 	testenv.Program(t, "busybox", "busybox-static")
-	for spec, contained := range map[string]string{strictSpec: "contained\n", privateTmpSpec: ""} {
-		startCluster(t, spec, []string{"n0", "n1"}, "APPTAINER="+prefix).want(t, readFile(t, "testdata/clients/apptainer.sh"),
-			"2 mktemp\n2 sort\n2 staged\n"+contained)
-	}
+	startCluster(t, defaultSpec, []string{"n0", "n1"}, "APPTAINER="+prefix).want(t, readFile(t, "testdata/clients/apptainer.sh"),
+			"2 mktemp\n2 sort\n2 staged\ncontained\n")
 }
 
 func TestPrivateDirectoriesInApptainer(t *testing.T) {
@@ -82,7 +78,7 @@ func TestPrivateDirectoriesInApptainer(t *testing.T) {
 	prefix := filepath.Dir(filepath.Dir(testenv.Program(t, "apptainer", "apptainer of conda-forge")))
 	testenv.Program(t, "busybox", "busybox-static")
 	const agent = "private_dirs = [\"/tmp\", \"/var/tmp\", \"/dev/shm\"]\nprivate_keep = [env.HOME]\ncontrol_groups = \"off\""
-	c := startCluster(t, strictSpec, []string{"n0", "n1"}, "APPTAINER="+prefix, "AGENT_n0="+agent, "AGENT_n1="+agent)
+	c := startCluster(t, defaultSpec, []string{"n0", "n1"}, "APPTAINER="+prefix, "AGENT_n0="+agent, "AGENT_n1="+agent)
 	c.want(t, readFile(t, "testdata/clients/apptainer.sh")+`sed -i '3,$d' script
 echo 'echo job | tee /tmp/a >/dev/shm/a; "${inside[@]}" image cat /tmp/a /dev/shm/a' >>script
 as_nobody sbatch --wait -o out script >&2; cat out; ls ../n?.tmp/{a,sorted}`, "2 mktemp\n2 sort\n2 staged\ncontained\njob\njob\n")

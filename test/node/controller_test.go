@@ -22,7 +22,6 @@ const (
 
 // The guest takes most of the machine's CPU time, so Raft gets longer timeouts.
 const controllerSettings = `cluster = "test"
-bootstrap { strict = true }
 tls {
   ca     = "/run/tls/ca.pem"
   ca_key = "/run/tls/ca.key"

@@ -12,8 +12,7 @@ import (
 func TestRestartAndTimeouts(t *testing.T) {
 	s := newScene(t, 1)
 	s.check(s.applySpec(`partition "all" { default = true }
-partition "brief" { max_time = "2s" }
-slurm { strict = true }`))
+partition "brief" { max_time = "2s" }`))
 	t.Cleanup(func() { s.withoutOperator(t, func() { s.check(s.applySpec("")) }) })
 	pods := map[string]*corev1.Pod{}
 	names := []string{"survivor", "finished", "deleted", "vanished", "cancelled", "limited"}
@@ -47,7 +46,7 @@ slurm { strict = true }`))
 
 	concurrently(t, map[string]func(*testing.T){
 		"typos": typosDrainNoNode, "quota": quotaFailsTheJob, "unschedulable": unschedulablePodIsRequeued,
-		"node fault": faultDrainsTheStuckPodsNode, "NotReady": notReadyNodeFailsItsJobs, "strict": strictModeAcceptsNewTolerations,
+		"node fault": faultDrainsTheStuckPodsNode, "NotReady": notReadyNodeFailsItsJobs, "tolerations": jobWithNewTolerationsIsAccepted,
 	})
 	s.awaitEnd("survivor", "COMPLETED", "")
 	s.awaitEnd("brief", "TIMEOUT", "time limit of 2s")
@@ -80,7 +79,7 @@ func typosDrainNoNode(t *testing.T) {
 	s.awaitEnd("large", "COMPLETED", "")
 }
 
-func strictModeAcceptsNewTolerations(t *testing.T) {
+func jobWithNewTolerationsIsAccepted(t *testing.T) {
 	s := newScene(t, 0)
 	s.addNode(func(node *corev1.Node) {
 		node.Spec.Taints = []corev1.Taint{{Key: s.namespace, Effect: corev1.TaintEffectNoSchedule}}

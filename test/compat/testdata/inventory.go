@@ -1,5 +1,5 @@
-// This file is added to cmd/rowel of each version with -overlay, together with parse.go. It prints the commands, flags
-// and keys as JSON, including those that the help omits, and what the version's own parsers make of every abbreviation.
+// This file is added to cmd/rowel of each version with -overlay. It prints the commands, flags and keys as JSON,
+// including those that the help omits.
 package main
 
 import (
@@ -8,13 +8,11 @@ import (
 	"fmt"
 	"os"
 	"reflect"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 )
@@ -22,15 +20,12 @@ import (
 type compatInventory struct {
 	Commands map[string][]map[string]any
 	Keys     []string
-	Meanings map[string]map[string]string
 }
 
 func init() {
-	inventory := compatInventory{Commands: map[string][]map[string]any{}, Meanings: map[string]map[string]string{}}
+	inventory := compatInventory{Commands: map[string][]map[string]any{}}
 	app := newApp(time.Now)
 	inventory.addCommand("rowel", app.Flags, app.Commands)
-	inventory.addMeanings(app, nil, app.Flags, app.Commands)
-	inventory.addDirectives()
 	inventory.addKeys("config", reflect.TypeFor[config.Config]())
 	inventory.addKeys("spec", reflect.TypeFor[core.ClusterSpec]())
 	if err := json.NewEncoder(os.Stdout).Encode(inventory); err != nil {
@@ -49,59 +44,6 @@ func (v *compatInventory) addCommand(path string, flags []cli.Flag, commands []*
 	for _, c := range commands {
 		for _, name := range c.Names() {
 			v.addCommand(path+" "+name, c.Flags, c.Subcommands)
-		}
-	}
-}
-
-// addMeanings parses every prefix of every flag of a command and its subcommands.
-func (v *compatInventory) addMeanings(app *cli.App, path []string, flags []cli.Flag, commands []*cli.Command) {
-	var names []string
-	for _, f := range flags {
-		names = append(names, f.Names()...)
-	}
-	v.probe(strings.Join(slices.Concat([]string{"rowel"}, path), " "), names, func(word string) string {
-		words := slices.Concat([]string{"rowel"}, path, []string{"--" + word + "=true"})
-		if path == nil {
-			words = append(words, "status") // a global flag needs a command
-		}
-		for _, parsed := range compatParse(app, words) {
-			if name, found := strings.CutSuffix(parsed, "=true"); found {
-				return strings.TrimPrefix(name, "--")
-			}
-		}
-		return ""
-	})
-	for _, c := range commands {
-		v.addMeanings(app, slices.Concat(path, []string{c.Name}), c.Flags, c.Subcommands)
-	}
-}
-
-func (v *compatInventory) addDirectives() {
-	var names []string
-	for _, o := range batch.Options() {
-		names = append(names, o.Name)
-		if alias := reflect.ValueOf(o).FieldByName("Alias"); alias.IsValid() { // since 0.2.0
-			names = append(names, alias.String())
-		}
-	}
-	v.probe("#SBATCH", names, func(word string) string {
-		for _, value := range []string{"", "=1"} {
-			if settings, err := batch.Directives([]byte("#SBATCH --" + word + value)); err == nil {
-				return settings[0].Option.Name
-			}
-		}
-		return ""
-	})
-}
-
-// probe records the option that each prefix of the names selects, if any.
-func (v *compatInventory) probe(command string, names []string, meaning func(word string) string) {
-	v.Meanings[command] = map[string]string{}
-	for _, name := range names {
-		for i := range name {
-			if option := meaning(name[:i+1]); option != "" {
-				v.Meanings[command][name[:i+1]] = option
-			}
 		}
 	}
 }

@@ -12,14 +12,14 @@ user mkdir -p "$home/rowel"
 user tar -xz --strip-components=1 -C "$home/rowel" <"$ARCHIVE"
 exits 127 user go version 2>/dev/null
 
-prints ann user rowel dev --strict --port 0 --wasm -- id -un 2>dev.log
+prints ann user rowel dev --port 0 --wasm -- id -un 2>dev.log
 
 cat >work/rule.lua <<'LUA'
 rowel.rule {
   defer = function(job) return job.name == "later" and "not yet" or nil end,
 }
 LUA
-user rowel dev --strict --port 0 --data cluster >cluster.log 2>&1 &
+user rowel dev --port 0 --data cluster >cluster.log 2>&1 &
 rowel() { user env ROWEL_ADDR="unix:$site/work/cluster/rowel.sock" rowel "$@"; }
 explains() { [[ $(rowel explain "$1") == *"$2"* ]]; }
 eventually test -S work/cluster/rowel.sock

@@ -15,7 +15,8 @@ const firstJobID = 100
 // editsLevel is the first feature level with edits of single blocks.
 const editsLevel = 5
 
-// firstSpec has only keys that every level knows. A new cluster is strict, and an upgraded one is not.
+// firstSpec has only keys that every level knows. A new cluster sets slurm.strict, and an upgraded one does not,
+// so that the logs have both meanings of a stored specification.
 func (r *recorder) firstSpec() object {
 	spec := object{
 		"partitions": []object{

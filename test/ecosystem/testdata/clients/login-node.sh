@@ -16,7 +16,7 @@ for address in 127.0.0.1:6817 unix:/of/another/machine; do
 done
 sbatch --wait -o nested --wrap 'echo nested job of \$(id -un)' >/dev/null && cat nested
 E
-grep -v 'without the login environment' out # strict mode loads it for --export=NONE, and this user has no shell
+grep -v 'without the login environment' out # --export=NONE loads it, and this user has no shell
 grep -o 'JobState=RUNNING\|admin_nodes' prolog.out | sort -u | sed 's/^/prolog: /'
 
 srun -N2 printenv SLURMD_NODENAME | sort | xargs echo srun
