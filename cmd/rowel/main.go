@@ -70,7 +70,7 @@ func run(now command.Clock, words []string, stdin io.Reader, stdout, stderr io.W
 	}
 	command.UseSite(app, remote.SiteOptions)
 	app.Reader, app.Writer, app.ErrWriter = stdin, stdout, stderr
-	return command.RunWith(app, words[1:], slurmcmd.StrictFailure)
+	return command.RunWith(app, words[1:], slurmcmd.TranslateFailure)
 }
 
 // newApp lists every command. Help shows them by category, in this order.

@@ -117,7 +117,6 @@ func (a *Agent) refuseLaunch(attempt spool.Attempt) {
 
 // shimRequest builds the shim's RunJob message, and assigns the attempt its CPUs and devices.
 func (a *Agent) shimRequest(launch *wire.Launch, attempt spool.Attempt, here demand) *wire.RunJob {
-	here.strict = launch.GetSlurm().GetStrict()
 	return &wire.RunJob{
 		Launch: launch, Node: a.cfg.NodeName, KillWait: durationpb.New(a.killWait), Share: a.takeShare(attempt, here),
 		TmpDir: a.tmpDir, Mounts: a.mounts, ControlGroups: a.groups, MaxProcesses: a.cfg.MaxProcs, Hooks: a.cfg.Hooks.message(),

@@ -32,7 +32,6 @@ type demand struct {
 	core.Resources
 	layout       core.CPULayout
 	cpusPerTask  uint32
-	strict       bool
 	remote       bool   // the job's first node is another
 	shared       bool   // other jobs may have the same CPUs
 	shardsOfGPUs uint32 // see layout.ShardsOfGPUs
@@ -53,8 +52,9 @@ func (s *shares) take(attempt spool.Attempt, d demand) (share *wire.Share, moved
 	defer s.mu.Unlock()
 	share = &wire.Share{
 		Devices: s.pickDevices(d), HidesGpus: s.capacity.Gres.Count("gpu") > 0, GpuVendors: s.devices.Vendors,
-		Confined: s.confined || s.simulated, Simulated: s.simulated, Strict: d.strict, Isolated: s.IsolateGPUs,
+		Confined: s.confined || s.simulated, Simulated: s.simulated, Isolated: s.IsolateGPUs,
 		Remote: d.remote, SharesCpus: d.shared, Shards: d.shardsOfGPUs, GrantedCpus: d.CPUs,
+		Strict: true, // it selects today's behaviour in the programs of 0.7.0
 	}
 	for _, held := range d.Shards.Items() {
 		share.Shards, share.SharedGpu = uint32(held.Count), uint32(held.Device)

@@ -12,7 +12,7 @@ import (
 
 // letter is what the program is given.
 type letter struct {
-	to          []string
+	to          string // comma-separated
 	subject     string
 	body        string
 	environment []string
@@ -24,7 +24,7 @@ type letter struct {
 
 // write puts news into words, those of Slurm's mails. Its error says that nobody can get them.
 func write(n news, cluster string, site core.SlurmSettings, now time.Time) (letter, error) {
-	job, strict := n.job, site.Strict
+	job := n.job
 	to, err := job.Spec.Recipients()
 	if err != nil {
 		return letter{}, err
@@ -33,11 +33,7 @@ func write(n news, cluster string, site core.SlurmSettings, now time.Time) (lett
 	if domain := site.DefaultOptions.MailDomain; isUnqualified && domain != "" {
 		to[0] += "@" + domain
 	}
-	mailType := string(n.event)
-	if strict {
-		to, mailType = []string{strings.Join(to, ",")}, n.event.words()
-	}
-	l := letter{to: to, subject: subject(n, strict, now), failed: n.attempt}
+	l := letter{to: strings.Join(to, ","), subject: subject(n, now), failed: n.attempt}
 	if n.event == failed || n.event == timeLimit {
 		l.failed = job
 	}
@@ -65,7 +61,7 @@ func write(n news, cluster string, site core.SlurmSettings, now time.Time) (lett
 	l.body = b.String()
 	variables := append(jobenv.Of(job, cluster), subjectVariables(n, now)...)
 	variables.Set("JOB_STATE", job.State)
-	variables.Set("JOB_MAIL_TYPE", mailType)
+	variables.Set("JOB_MAIL_TYPE", n.event.words())
 	l.environment, l.job, l.final = variables, job, n.event == ended || n.event == failed
 	return l, nil
 }

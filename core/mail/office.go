@@ -224,7 +224,7 @@ func (o *Office) send(ctx context.Context, l letter) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, o.config.Timeout, fmt.Errorf("timed out after %v", o.config.Timeout))
 	defer cancel()
 	command := program.Command{Argv: []string{o.config.Program, "-s", l.subject}, Timeout: o.config.Timeout}
-	result := command.Run(ctx, program.Call{Args: l.to, Stdin: l.body, Detach: true, Prepare: func(cmd *exec.Cmd) error {
+	result := command.Run(ctx, program.Call{Args: []string{l.to}, Stdin: l.body, Detach: true, Prepare: func(cmd *exec.Cmd) error {
 		cmd.Env = o.environment(ctx, l)
 		return nil
 	}})

@@ -9,16 +9,14 @@ import (
 	"github.com/rowelhq/rowel/core/internal/jobenv"
 )
 
-// subject returns a mail's subject. In strict mode it is Slurm's, from which programs such as slurm-mail read the job
+// subject returns a mail's subject. It is Slurm's, from which programs such as slurm-mail read the job
 // and the event. An automation's notice never is, so that they do not take its words for an event.
-func subject(n news, strict bool, now time.Time) string {
+func subject(n news, now time.Time) string {
 	job := n.job
 	what := "Name=" + job.Spec.Name + " " + n.event.words()
 	switch {
 	case n.event == notice:
 		return line("Rowel Job_id=%s Name=%s %s", job.DisplayID(), job.Spec.Name, n.message)
-	case !strict:
-		return line("Rowel Job_id=%s %s%s%s", n.id(), what, elapsed(n, now), outcome(news{event: n.event, job: job}))
 	case n.array != nil || job.ArrayMaster():
 		return line("Slurm Array Summary Job_id=%d_* (%[1]d) %s%s", job.ArrayID, what, outcome(n))
 	case job.ArrayID != 0:

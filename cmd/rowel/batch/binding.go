@@ -186,9 +186,6 @@ func (r *Request) Binding() *wire.TaskBinding {
 	if b.cpu == bind.InheritedCPUBinding(b.environment) {
 		binding.CpuBind = b.impliedCPU
 	}
-	for _, variable := range bind.ChangedGPUVariables(b.environment) {
-		binding.VisibleGpus = append(binding.VisibleGpus, wire.ValidText(variable))
-	}
 	return binding
 }
 

@@ -49,7 +49,7 @@ func (r *Request) optionVariables() map[string]string {
 	return variables
 }
 
-// exportVariable records sbatch's --export. In strict mode the job gets it as SLURM_EXPORT_ENV, which srun reads.
+// exportVariable records sbatch's --export. The job gets it as SLURM_EXPORT_ENV, which srun reads.
 const exportVariable = "ROWEL_EXPORT_ENV"
 
 // The prefixes of the variables that only a job, or only a step, sets without a twin.

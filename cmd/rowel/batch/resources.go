@@ -43,7 +43,7 @@ func resourceOptions() []Option {
 		},
 		{
 			Name: "mem", Value: "SIZE", Variable: "SBATCH_MEM_PER_NODE",
-			Usage: "memory per node, in MiB or with K, M, G or T; 0 sets no limit, and in strict mode takes all (default: by --mem-per-cpu)",
+			Usage: "memory per node, in MiB or with K, M, G or T; 0 takes all (default: by --mem-per-cpu)",
 			set:   func(r *Request, v string) error { return r.setMemory(&r.spec.MemoryMiB, v) },
 		},
 		{
@@ -109,7 +109,7 @@ func resourceOptions() []Option {
 		{Name: "stepmgr", set: nothing, Usage: "manage the job's steps on its first node (default)"},
 		{
 			Name: "use-min-nodes", Variable: "SBATCH_USE_MIN_NODES",
-			Usage: "use the fewest nodes that --nodes allows, even in strict mode",
+			Usage: "use the fewest nodes that --nodes allows",
 			set:   nothing,
 		},
 	}

@@ -47,13 +47,6 @@ func isStepOption(name string) bool {
 	return slices.Contains(stepOnly, name) || slices.ContainsFunc(stepOptions(), func(o Option) bool { return o.Name == name })
 }
 
-// NeedsStep reports whether an option was given that a job's command cannot follow unless it runs as a step.
-func (r *Request) NeedsStep() bool {
-	return slices.ContainsFunc(r.given, func(name string) bool {
-		return isStepOption(name) && name != "unbuffered" && name != "overlap" // both hold for such a command anyway
-	})
-}
-
 // launchers are the daemons with which mpirun and mpiexec start the ranks on a node.
 var launchers = []string{"orted", "prted", "hydra_pmi_proxy", "hydra_bstrap_proxy"}
 
@@ -102,9 +95,7 @@ func (r *Request) Step(argv []string, by Submitter) (*Step, error) {
 	if r.steps.launcher || slices.Contains(launchers, filepath.Base(argv[0])) {
 		request.Overlap, request.Whole, request.Inherited = true, true, nil
 		request.ThreadsPerCore, request.TasksPerCore, request.Asked.CpusPerTask = 0, 0, 0
-		s.Options.Tasks.Mpi, s.Options.Tasks.Binding = "none", &wire.TaskBinding{
-			CpuBind: "none", VisibleGpus: s.Options.Tasks.GetBinding().GetVisibleGpus(),
-		}
+		s.Options.Tasks.Mpi, s.Options.Tasks.Binding = "none", &wire.TaskBinding{CpuBind: "none"}
 	}
 	return s, nil
 }

@@ -28,5 +28,5 @@ func main() {
 	app := command.NewApp(buildinfo.Version(version), remote.GlobalFlags(), commands)
 	command.UseSite(app, remote.SiteOptions)
 	app.Reader, app.Writer, app.ErrWriter = os.Stdin, os.Stdout, os.Stderr
-	os.Exit(command.RunWith(app, words, slurmcmd.StrictFailure))
+	os.Exit(command.RunWith(app, words, slurmcmd.TranslateFailure))
 }

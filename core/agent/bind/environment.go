@@ -17,9 +17,7 @@ import (
 const (
 	// shareVariable holds the job's wire.Share of the node, in base64.
 	shareVariable = "ROWEL_NODE_SHARE"
-	// visibleVariable repeats the vendor variables as they were set, separated by spaces, to detect changes to them.
-	visibleVariable = "ROWEL_VISIBLE_GPUS"
-	// noGPUs is Slurm's value for the vendor variables of a process without GPUs.
+	// noGPUs is Slurm's value for the vendor variables of a process that has no GPU of that vendor.
 	noGPUs = "NoDevFiles"
 )
 
@@ -37,45 +35,30 @@ func HookVariables(share *wire.Share) []string {
 }
 
 // GPUVariables returns the GPU variables of a process in the job's cgroup.
-func GPUVariables(share *wire.Share) (variables []string) {
+func GPUVariables(share *wire.Share) []string {
 	gpus := gpusOf(share)
-	if !share.GetHidesGpus() || len(gpus) == 0 && share.GetStrict() {
+	if !share.GetHidesGpus() || len(gpus) == 0 {
 		return nil
 	}
-	if len(gpus) > 0 {
-		variables = slices.Concat(twins("JOB_GPUS", indices(gpus)), twins("GPUS_ON_NODE", strconv.Itoa(len(gpus))))
-	}
+	variables := slices.Concat(twins("JOB_GPUS", indices(gpus)), twins("GPUS_ON_NODE", strconv.Itoa(len(gpus))))
 	if shards := share.GetShards(); shards > 0 {
 		variables = append(variables, twins("SHARDS_ON_NODE", strconv.Itoa(int(shards)))...)
 	}
-	return append(variables, recorded(vendorVariables(share, gpus))...)
+	return append(variables, withOrder(vendorVariables(share, gpus))...)
 }
 
-// WithoutOtherGPUs removes the vendor variables from the submitted environment of a job that GPUVariables gives none in
-// strict mode. They may name the GPUs of the job that submitted it.
+// WithoutOtherGPUs removes the vendor variables from the submitted environment of a job that GPUVariables gives none.
+// They may name the GPUs of the job that submitted it.
 func WithoutOtherGPUs(submitted []string, share *wire.Share) []string {
-	if !share.GetHidesGpus() || !share.GetStrict() || len(gpusOf(share)) > 0 {
+	if !share.GetHidesGpus() || len(gpusOf(share)) > 0 {
 		return submitted
 	}
-	unset := recorded(vendorVariables(share, nil))
+	unset := withOrder(vendorVariables(share, nil))
 	return slices.DeleteFunc(slices.Clone(submitted), func(variable string) bool {
 		name, _, _ := strings.Cut(variable, "=")
 		_, found := environ.Lookup(unset, name)
 		return found
 	})
-}
-
-// WithMode returns a job's environment on a node with a step's mode in its share. Only the job's first node is told the
-// mode at the launch.
-func WithMode(environment []string, strict bool) []string {
-	encoded, _ := environ.Lookup(environment, shareVariable)
-	share, err := decodeShare(encoded)
-	if err != nil || encoded == "" || !strict || share.GetStrict() {
-		return environment
-	}
-	share.Strict = true
-	data, _ := proto.Marshal(share) // it was just decoded
-	return append(slices.Clip(environment), shareVariable+"="+base64.StdEncoding.EncodeToString(data))
 }
 
 func decodeShare(encoded string) (*wire.Share, error) {
@@ -153,27 +136,15 @@ func VendorIDs(environment map[string]string, variable string, numbers []string)
 	return ids
 }
 
-// recorded completes a list of vendor variables.
-func recorded(variables []string) []string {
-	all := append(slices.Clone(variables), visibleVariable+"="+strings.Join(variables, " "))
+// withOrder completes a list of vendor variables with those that fix the order of the GPUs.
+func withOrder(variables []string) []string {
+	all := slices.Clone(variables)
 	if _, cuda := environ.Lookup(variables, "CUDA_VISIBLE_DEVICES"); cuda {
 		all = append(all, "CUDA_DEVICE_ORDER=PCI_BUS_ID")
 	} else if _, intel := environ.Lookup(variables, "ZE_AFFINITY_MASK"); intel { // by default, each stack of a card has a number
 		all = append(all, "ZE_FLAT_DEVICE_HIERARCHY=COMPOSITE", "ZE_ENABLE_PCI_ID_DEVICE_ORDER=1")
 	}
 	return all
-}
-
-// ChangedGPUVariables returns the vendor variables that a script or task has set to other values than it was given.
-func ChangedGPUVariables(environment []string) (changed []string) {
-	given, _ := environ.Lookup(environment, visibleVariable)
-	for variable := range strings.FieldsSeq(given) {
-		name, was, _ := strings.Cut(variable, "=")
-		if now, set := environ.Lookup(environment, name); set && now != was {
-			changed = append(changed, name+"="+now)
-		}
-	}
-	return changed
 }
 
 // InheritedCPUBinding returns the SLURM_CPU_BIND of a task's environment if it lists the CPUs of that task's own

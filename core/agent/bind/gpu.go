@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/rowelhq/rowel/core/internal/environ"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -43,10 +42,7 @@ func (p *planner) bindGPUs(gpus []*wire.Device) error {
 				"binding it to the first\n", o.kind, len(gpus), p.node, p.ranks[i])
 		}
 		visible := vendorVariables(p.job, own)
-		if o.kind == "" && !p.job.GetStrict() {
-			keepNarrowed(visible, p.options.GetVisibleGpus())
-		}
-		task.Set = slices.Concat(task.Set, twins("STEP_GPUS", indices(own)), recorded(visible))
+		task.Set = slices.Concat(task.Set, twins("STEP_GPUS", indices(own)), withOrder(visible))
 		if o.verbose {
 			task.Notice += fmt.Sprintf("gpu-bind: %s, task %2d %2d: global_list=%s; %s\n",
 				p.node, p.ranks[i], i, indices(own), strings.Join(visible, " "))
@@ -60,11 +56,7 @@ func (p *planner) hideGPUs() {
 	if !p.job.GetHidesGpus() {
 		return
 	}
-	for _, variable := range recorded(vendorVariables(p.job, nil)) {
-		if !p.job.GetStrict() {
-			p.set(variable)
-			continue
-		}
+	for _, variable := range withOrder(vendorVariables(p.job, nil)) {
 		name, _, _ := strings.Cut(variable, "=")
 		for i := range p.tasks {
 			p.tasks[i].Unset = append(p.tasks[i].Unset, name)
@@ -103,16 +95,4 @@ func (p *planner) chooseGPUs(o *option, task int, gpus []*wire.Device, load []in
 		return []int{slices.MinFunc(near, func(a, b int) int { return load[a]/o.count - load[b]/o.count })}
 	}
 	return all
-}
-
-// keepNarrowed replaces vendor variables by the caller's own values, where those select among the same GPUs.
-func keepNarrowed(visible, callers []string) {
-	for i, variable := range visible {
-		name, list, _ := strings.Cut(variable, "=")
-		wanted, changed := environ.Lookup(callers, name)
-		foreign := func(id string) bool { return id != "" && !slices.Contains(strings.Split(list, ","), id) }
-		if changed && !slices.ContainsFunc(strings.Split(wanted, ","), foreign) {
-			visible[i] = name + "=" + wanted
-		}
-	}
 }

@@ -20,6 +20,8 @@ type Description struct {
 	Slurm     *wire.SlurmSettings
 
 	Components []Description // of a heterogeneous job, in order; their Submitted and Slurm are not read
+
+	forHook bool // a prolog or epilog also gets the variables that have their default values
 }
 
 // Variables returns what a process outside of a job's nodes must know to start tasks on them.
@@ -74,7 +76,7 @@ func (v *variables) set(name, value string) {
 
 // setDefaulted adds a variable that Slurm leaves unset while it has its default value.
 func (d Description) setDefaulted(v *variables, name, value string, isDefault bool) {
-	if isDefault && d.Slurm.GetStrict() {
+	if isDefault && !d.forHook {
 		*v = append(*v, "ROWEL_"+name+"="+value)
 	} else {
 		v.set(name, value)
@@ -126,11 +128,7 @@ func (d Description) describeNodes(v *variables) {
 	for i, placement := range d.Job.Placements {
 		names[i], cpus[i] = placement.Node, d.reportedCPUs(i)
 	}
-	plain := strings.Join(names, ",")
-	list := plain
-	if d.Slurm.GetStrict() {
-		list = core.FoldHostsInOrder(names)
-	}
+	list, plain := core.FoldHostsInOrder(names), strings.Join(names, ",")
 	*v = append(*v, "SLURM_JOB_NODELIST="+list, "SLURM_NODELIST="+list,
 		"ROWEL_JOB_NODELIST="+plain, "ROWEL_NODELIST="+plain)
 	v.set("JOB_NUM_NODES", number(uint64(len(names))))

@@ -43,14 +43,6 @@ type place struct {
 	components []Description // of a heterogeneous job
 }
 
-// defaultTmpDir returns TMPDIR for a job that was submitted without one.
-func (at place) defaultTmpDir() string {
-	if at.slurm.GetSharedTmpdir() {
-		return tmpdir.Shared
-	}
-	return at.tmp
-}
-
 // topologyVariables returns the node's place in the network.
 func (at place) topologyVariables() (v variables) {
 	v.set("TOPOLOGY_ADDR", cmp.Or(at.latest.GetTopologyAddress(), at.node))
@@ -64,8 +56,8 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 	d := Description{Job: job, Submitted: submitted, Addresses: at.peers, Threads: at.threads, Slurm: at.slurm, Components: at.components}
 	described := append(describeJob(d, at.node, at.host), bind.JobVariables(at.share)...)
 	described = append(described, at.topologyVariables()...)
-	if at.script && at.slurm.GetStrict() {
-		described = append(described, strictScriptVariables(submitted, at.node)...)
+	if at.script {
+		described = append(described, scriptVariables(submitted, at.node)...)
 	}
 	directory, known := environ.Lookup(submitted, "SLURM_SUBMIT_DIR")
 	if !known {
@@ -92,7 +84,7 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 		{"LOGNAME", at.account.name},
 		{"SHELL", "/bin/sh"},
 		{"PATH", defaultPath},
-		{"TMPDIR", at.defaultTmpDir()},
+		{"TMPDIR", tmpdir.Shared},
 		{"SLURM_PRIO_PROCESS", "0"}, // a job does not inherit its submitter's nice value
 	} {
 		if _, given := environ.Lookup(environment, fallback[0]); !given {
@@ -130,7 +122,7 @@ func withRowelsCommands(environment []string, directory string, besideSlurm bool
 	return append(environment, "PATH="+strings.Join(slices.Insert(dirs, at, directory), ":"))
 }
 
-// replaces reports whether described sets a variable, or sets the ROWEL_ twin of one that strict mode leaves unset.
+// replaces reports whether described sets a variable, or sets the ROWEL_ twin of one that Slurm leaves unset.
 func replaces(described []string, name string) bool {
 	twin, slurm := strings.CutPrefix(name, "SLURM_")
 	return slices.ContainsFunc(described, func(variable string) bool {
@@ -166,9 +158,8 @@ func describeJob(d Description, node string, host bool) []string {
 	return append(v, "SLURMD_NODENAME="+node, "ROWEL_NODENAME="+node)
 }
 
-// strictScriptVariables returns what only a batch script gets, and only in strict mode: it changes how srun and other
-// programs behave.
-func strictScriptVariables(submitted []string, node string) []string {
+// scriptVariables returns what only a batch script gets.
+func scriptVariables(submitted []string, node string) []string {
 	list := []string{"ENVIRONMENT=BATCH", "HOSTNAME=" + node}
 	if export, given := environ.Lookup(submitted, "ROWEL_EXPORT_ENV"); given {
 		list = append(list, "SLURM_EXPORT_ENV="+export)

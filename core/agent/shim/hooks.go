@@ -95,12 +95,9 @@ func (j *job) nodeHookVariables() []string {
 		}
 	}
 	daemon := program.Daemon{Commands: j.spool.CommandsDir(), Socket: localsock.InSpool(j.spool.Dir())}
-	d := Description{Job: info, Slurm: &wire.SlurmSettings{ClusterName: slurm.GetClusterName()}}
-	first, second := describeJob(d, j.node, false), []string(jobenv.Of(info, slurm.GetClusterName()))
-	if slurm.GetStrict() { // for the folded list of nodes
-		first, second = second, first
-	}
-	return jobenv.Merge(environ.List(daemon.Env(nil)), first, second, bind.HookVariables(j.order.GetShare()))
+	d := Description{Job: info, Slurm: &wire.SlurmSettings{ClusterName: slurm.GetClusterName()}, forHook: true}
+	common := jobenv.Of(info, slurm.GetClusterName())
+	return jobenv.Merge(environ.List(daemon.Env(nil)), common, describeJob(d, j.node, false), bind.HookVariables(j.order.GetShare()))
 }
 
 // runNodeHooks runs the programs of the prolog or epilog as the agent's user, until one fails.

@@ -24,21 +24,21 @@ const defaultLoginTimeout = 2 * time.Minute
 const loginScript = `SHELL=$(getent passwd "$1" | cut -d: -f7); export SHELL="${SHELL:-/bin/sh}"
 echo "printf $2; /usr/bin/env -0; printf $2" | "$SHELL" -l`
 
-// loginTimeout reports whether a job is to start from its user's login environment, and how long that may take. In
-// strict mode an --export without ALL implies it, as in Slurm.
-func loginTimeout(submitted []string, strict bool) (time.Duration, bool) {
+// loginTimeout reports whether a job is to start from its user's login environment, and how long that may take. An
+// --export without ALL implies it, as in Slurm.
+func loginTimeout(submitted []string) (time.Duration, bool) {
 	text, asked := environ.Lookup(submitted, loginVariable)
 	if seconds, _ := strconv.ParseUint(text, 10, 16); seconds > 0 {
 		return time.Duration(seconds) * time.Second, true
 	}
 	export, limited := environ.Lookup(submitted, "ROWEL_EXPORT_ENV")
-	return defaultLoginTimeout, asked || strict && limited && !slices.Contains(strings.Split(export, ","), "ALL")
+	return defaultLoginTimeout, asked || (limited && !slices.Contains(strings.Split(export, ","), "ALL"))
 }
 
 // submittedEnvironment returns the job's variables on top of its user's login environment, if it asks for that. After an
 // error the result is still usable: it lacks only the login's variables.
 func (j *job) submittedEnvironment(acc account) ([]string, error) {
-	timeout, wanted := loginTimeout(j.payload.Environment, j.order.GetLaunch().GetSlurm().GetStrict())
+	timeout, wanted := loginTimeout(j.payload.Environment)
 	if !wanted {
 		return j.payload.Environment, nil
 	}

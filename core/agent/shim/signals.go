@@ -90,8 +90,8 @@ func (j *job) terminate(why core.JobReport) {
 	j.sessions.Signal(unix.SIGCONT)
 }
 
-// signal sends a signal to the job's script, to its steps, or to all its processes. Outside strict mode, the steps of
-// a script that has none are the programs that it runs. A job's command that is no script is always signalled.
+// signal sends a signal to the job's script, to its steps, or to all its processes. Without a step manager, a
+// script's steps are the programs that it runs. A job's command that is no script is always signalled.
 func (j *job) signal(sig unix.Signal, scope wire.SignalScope) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -129,7 +129,7 @@ func (j *job) deliver(sig unix.Signal, scope wire.SignalScope) {
 		targets = withoutKeepers(j.stepProcesses(true).others(targets))
 	case all || !isScript:
 		targets = withoutKeepers(targets)
-	case !hasSteps && (j.steps == nil || !j.order.GetLaunch().GetSlurm().GetStrict()):
+	case j.steps == nil:
 		targets = slices.DeleteFunc(withoutKeepers(targets), func(p procfs.Stat) bool {
 			isHost := p.PID == j.host.pid && j.host.runs()
 			return p.PID == j.process.pid || p.PID == script || isHost

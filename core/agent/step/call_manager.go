@@ -212,7 +212,7 @@ func (c *Call) placeAlone() (*wire.StepGrant, error) {
 		Exclude: o.Request.GetExclude(), Relative: o.Request.Relative, Overcommit: o.Request.GetOvercommit(),
 		Distribution: o.Request.GetDistribution(), PlaneSize: o.Request.GetPlaneSize(),
 	}
-	pool := layout.NewPool(nodes, false)
+	pool := layout.NewPool(nodes)
 	demand, err := pool.Admit(request)
 	if err != nil {
 		return nil, c.refusal(err)

@@ -99,8 +99,6 @@ func (c *crew) node() string { return c.order.GetNodes()[c.order.GetNodeIndex()]
 
 func (c *crew) localRanks() []uint32 { return c.ranks[c.order.GetNodeIndex()] }
 
-func (c *crew) strict() bool { return c.order.GetStep().GetContext().GetStrict() }
-
 func (c *crew) interactive() bool { return c.order.GetStep().GetOptions().GetInteractive() }
 
 func (c *crew) hasProlog() bool {
@@ -191,8 +189,8 @@ func (c *crew) await(t *task) {
 		end.FailedUnixNano = exited.UnixNano()
 	}
 	t.drain()
-	// Its child processes may still write: in the background, or a checkpoint after SIGTERM has ended their shell.
-	if chans.Closed(c.terminated) || !c.strict() && !c.interactive() && end.GetExitCode() == 0 && !end.GetInMpi() {
+	// Its child processes may still write a checkpoint after SIGTERM has ended their shell.
+	if chans.Closed(c.terminated) {
 		t.awaitStreams(c.killed)
 	}
 	for _, err := range t.runEpilogs() { // the exit code stays
@@ -201,11 +199,8 @@ func (c *crew) await(t *task) {
 	c.mu.Lock()
 	c.left--
 	last := c.left == 0
-	leave := !c.strict() && !chans.Closed(c.terminated) && !chans.Closed(c.killed)
 	if last {
-		if !leave {
-			c.signal(unix.SIGKILL) // what the tasks left behind
-		}
+		c.signal(unix.SIGKILL) // what the tasks left behind
 		end.Usage = c.usage()
 	}
 	c.mu.Unlock()
@@ -213,16 +208,16 @@ func (c *crew) await(t *task) {
 		for _, t := range c.tasks {
 			t.closeStreams()
 		}
-		c.release(leave)
+		c.release()
 		t.reportLostOutput(end)
 	}
 	c.tell(&wire.StepBody{Kind: &wire.StepBody_End{End: end}})
 }
 
-// release frees what the tasks had in common. Their remaining processes are killed, unless they are left to the job.
-func (c *crew) release(leave bool) {
+// release frees what the tasks had in common. Their remaining processes are killed.
+func (c *crew) release() {
 	if c.group != nil {
-		c.group.Close(leave)
+		c.group.Close()
 	}
 	if c.mpi != nil {
 		c.mpi.Close()

@@ -85,7 +85,7 @@ func (c *crew) discardTasks() {
 		t.discard()
 	}
 	c.tasks = nil
-	c.release(false)
+	c.release()
 }
 
 // postpone keeps a message until the tasks exist; the caller holds mu.
@@ -112,7 +112,7 @@ func (c *crew) abandon(hang error) error {
 		command.Kill()
 	}
 	if c.group != nil {
-		c.group.Close(false)
+		c.group.Close()
 	}
 	return core.Errorf(core.Unavailable, "start tasks on node %s: %w", c.node(), hang)
 }
@@ -142,12 +142,8 @@ func (c *crew) startTasks() (err error) {
 	c.directory = c.order.GetDirectory()
 	if c.directory != "" {
 		err := c.using(c.directory, func() error { return unix.Access(c.directory, unix.X_OK) })
-		if err != nil && !c.strict() {
+		if err != nil { // Slurm uses /tmp, where results would be lost
 			return failed(ranks[0], fmt.Errorf("working directory %s: %w", c.directory, err))
-		}
-		if err != nil {
-			notices = append(notices, fmt.Sprintf("srun: error: %s: working directory %s: %v: using /tmp instead", c.node(), c.directory, err))
-			c.directory = "/tmp"
 		}
 	}
 	environment, err := c.openDisplay(c.environment())
@@ -161,7 +157,7 @@ func (c *crew) startTasks() (err error) {
 	}
 	bindings := make([]bind.Task, len(ranks))
 	if launch.GetShare() != nil && !c.interactive() {
-		if bindings, err = bind.Plan(bind.WithMode(os.Environ(), c.strict()), launch.GetShare(), launch.GetOptions().GetBinding(), ranks); err != nil {
+		if bindings, err = bind.Plan(os.Environ(), launch.GetShare(), launch.GetOptions().GetBinding(), ranks); err != nil {
 			return failed(ranks[0], err)
 		}
 		if c.mpi, err = pmi.Start(c.mpiStep(environment), c.peers); err != nil {

@@ -40,9 +40,7 @@ func stepVariables(order *wire.StartTasks) []string {
 	}
 	perNode := core.FoldCounts(launch.GetTaskCounts())
 	set = append(set, twins("STEP_TASKS_PER_NODE", perNode)...)
-	if launch.GetContext().GetStrict() {
-		set = append(set, "SLURM_STEP_NODELIST="+core.FoldHostsInOrder(nodes))
-	}
+	set = append(set, "SLURM_STEP_NODELIST="+core.FoldHostsInOrder(nodes))
 	if id := launch.GetContext().GetStep(); launch.GetShare() != nil {
 		set = append(set, twins("STEP_ID", id, "STEPID", id)...)
 		set = append(set, fmt.Sprint("SLURM_SRUN_COMM_PORT=", stepPort(launch.GetContext().GetJob(), id)))
@@ -71,10 +69,7 @@ const PartNodesVariable = "ROWEL_STEP_PART_NODELIST"
 // The ROWEL_ twins go on describing the component that has the node.
 func heterogeneousVariables(order *wire.StartTasks) []string {
 	launch, nodes := order.GetStep(), order.GetNodes()
-	list := strings.Join(nodes, ",")
-	if launch.GetContext().GetStrict() {
-		list = core.FoldHostsInOrder(nodes)
-	}
+	list := core.FoldHostsInOrder(nodes)
 	own := nodes
 	if parts := launch.GetParts(); len(parts) == len(nodes) {
 		part := parts[order.GetNodeIndex()]

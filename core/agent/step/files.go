@@ -92,11 +92,8 @@ func (f *taskFiles) close() (err error) {
 	return err
 }
 
-// labelWidth is the width to which ranks are padded. Only strict mode pads them.
-func labelWidth(tasks uint32, strict bool) int {
-	if !strict {
-		return 0
-	}
+// labelWidth is the width to which ranks are padded.
+func labelWidth(tasks uint32) int {
 	return len(fmt.Sprint(max(1, tasks) - 1))
 }
 

@@ -156,10 +156,10 @@ func worse(a, b *wire.TaskEnd) *wire.TaskEnd {
 	return a
 }
 
-// launchFailed ends the step because a node could not start its tasks. In strict mode the errno of a failed exec is the
+// launchFailed ends the step because a node could not start its tasks. The errno of a failed exec is the
 // exit code, as in Slurm.
 func (r *run) launchFailed(end *wire.TaskEnd) {
-	if end.GetErrno() == 0 || !r.grant.GetContext().GetStrict() {
+	if end.GetErrno() == 0 {
 		chans.Offer(r.done, error(core.Errorf(core.Invalid, "%s", end.GetProblem())))
 		return
 	}
@@ -175,7 +175,7 @@ func (r *run) launchFailed(end *wire.TaskEnd) {
 // errReported ends a step early whose exit code is set and whose cause is printed.
 var errReported = errors.New("the step has failed")
 
-// noteFailure queues the message about a killed task or, in strict mode, about any that failed; the caller holds mu.
+// noteFailure queues the message about a task that failed; the caller holds mu.
 func (r *run) noteFailure(from *member, end *wire.TaskEnd) {
 	var how string
 	switch {
@@ -186,10 +186,8 @@ func (r *run) noteFailure(from *member, end *wire.TaskEnd) {
 	case end.GetSignal() != 0:
 		name := syscall.Signal(end.GetSignal()).String()
 		how = strings.ToUpper(name[:1]) + name[1:]
-	case r.grant.GetContext().GetStrict() || from.output.call.options().KillOnBadExit || end.GetInMpi():
-		how = fmt.Sprint("Exited with exit code ", end.GetExitCode())
 	default:
-		return
+		how = fmt.Sprint("Exited with exit code ", end.GetExitCode())
 	}
 	i := slices.IndexFunc(r.failures, func(f failure) bool { return f.node == from.node && f.how == how })
 	if i < 0 {
@@ -246,7 +244,7 @@ func (r *run) cancel(signal syscall.Signal, cause string) {
 	if signal != syscall.SIGKILL {
 		killAt = killAt.Add(wait)
 	}
-	if first && r.message == "" && r.grant.GetContext().GetStrict() && !r.call.options().Quiet {
+	if first && r.message == "" && !r.call.options().Quiet {
 		r.print("srun: Job step aborted: Waiting up to %.0f seconds for job step to finish.", (wait + killTimeout).Seconds())
 	}
 	if r.killAt.IsZero() || killAt.Before(r.killAt) {

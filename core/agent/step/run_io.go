@@ -42,9 +42,9 @@ type stream struct {
 	redirected bool // to a file of the step's own
 }
 
-func newOutput(c *Call, tasks uint32, strict bool) *output {
+func newOutput(c *Call, tasks uint32) *output {
 	return &output{
-		call: c, tasks: tasks, labelWidth: labelWidth(tasks, strict), stdin: c.Stdin, mu: &sync.Mutex{},
+		call: c, tasks: tasks, labelWidth: labelWidth(tasks), stdin: c.Stdin, mu: &sync.Mutex{},
 		streams: [2]stream{{to: c.Stdout}, {to: c.Stderr}}, labelers: map[[2]uint32]*labeler{},
 	}
 }

@@ -30,7 +30,7 @@ func (r *run) forward(signal os.Signal, now time.Time) {
 	case !ok || r.call.ignores(signal):
 	case number == syscall.SIGINT && r.call.Options != nil:
 		r.interrupt(now)
-	case number == syscall.SIGTERM && r.grant.GetContext().GetKillAfterTerm():
+	case number == syscall.SIGTERM:
 		r.signal(number, 0)
 		r.killAfterWait()
 	default:
@@ -49,17 +49,11 @@ func (r *run) interrupt(now time.Time) {
 		r.cancel(syscall.SIGKILL, "")
 	case options.QuitOnInterrupt:
 		r.stop(0, "interrupted (--quit-on-interrupt)", nil)
-	default:
-		// As in Slurm, --disable-status passes the signal on.
-		onlyReports := r.grant.GetContext().GetReportInterrupt() && !options.QuietInterrupt
-		if !options.Quiet && !options.QuietInterrupt {
-			r.print("srun: interrupt (one more within 1 sec to abort)")
-		}
-		if !onlyReports {
-			r.signal(syscall.SIGINT, 0)
-		} else if !options.Quiet {
-			r.printTaskStates()
-		}
+	case options.QuietInterrupt: // as in Slurm, --disable-status passes the signal on
+		r.signal(syscall.SIGINT, 0)
+	case !options.Quiet:
+		r.print("srun: interrupt (one more within 1 sec to abort)")
+		r.printTaskStates()
 	}
 }
 

@@ -27,7 +27,7 @@ const (
 func (r *run) start(ctx context.Context) (err error) {
 	c, options := r.call, r.call.options()
 	for _, part := range c.parts() {
-		r.outputs = append(r.outputs, newOutput(part, r.total, r.grant.GetContext().GetStrict()))
+		r.outputs = append(r.outputs, newOutput(part, r.total))
 		r.outputs[len(r.outputs)-1].mu = r.outputs[0].mu
 	}
 	if r.total == 0 {
@@ -40,13 +40,8 @@ func (r *run) start(ctx context.Context) (err error) {
 	if err := r.check(ctx, orders); err != nil {
 		return err
 	}
-	if options.Verbose && r.grant.GetContext().GetStrict() {
+	if options.Verbose {
 		r.announce()
-	} else if options.Verbose {
-		for _, node := range r.grant.GetNodes() {
-			c.inform("step %s on node %s: %s, %d CPUs, %d GPUs", r.name(), node.GetName(), taskList(node.GetRanks()),
-				len(node.GetShare().GetCpus()), len(node.GetShare().GetGpus()))
-		}
 	}
 	for i, o := range r.outputs {
 		var own []*wire.StartTasks

@@ -228,23 +228,20 @@ func (t *task) wait() *wire.TaskEnd {
 	return &wire.TaskEnd{Rank: t.rank, ExitCode: uint32(max(status.ExitStatus(), core.ExitOK))}
 }
 
-// userHookTimeout bounds --task-prolog and --task-epilog.
-const userHookTimeout = 5 * time.Minute
+// userPrologTimeout bounds --task-prolog.
+const userPrologTimeout = 5 * time.Minute
 
-// strictEpilogTimeout is how long Slurm lets --task-epilog run.
-const strictEpilogTimeout = 5 * time.Second
+// userEpilogTimeout is how long Slurm lets --task-epilog run.
+const userEpilogTimeout = 5 * time.Second
 
 // RunUserProlog runs the program of --task-prolog like the node's task prolog, and returns the task's environment.
 func RunUserProlog(path string, environment []string) ([]string, error) {
-	return hook.Tasks{Prolog: path, Timeout: userHookTimeout}.Before(environment, "", os.Stdout)
+	return hook.Tasks{Prolog: path, Timeout: userPrologTimeout}.Before(environment, "", os.Stdout)
 }
 
 // runEpilogs runs the user's task epilog, then the node's.
 func (t *task) runEpilogs() (problems []error) {
-	users := hook.Tasks{Epilog: t.crew.order.GetStep().GetOptions().GetEpilog(), Timeout: userHookTimeout}
-	if t.crew.strict() {
-		users.Timeout = strictEpilogTimeout
-	}
+	users := hook.Tasks{Epilog: t.crew.order.GetStep().GetOptions().GetEpilog(), Timeout: userEpilogTimeout}
 	environment := append(t.environment, fmt.Sprint("SLURM_TASK_PID=", t.pid))
 	for _, hooks := range []hook.Tasks{users, t.crew.hooks} {
 		if err := hooks.After(environment, t.crew.directory); err != nil {

@@ -88,7 +88,7 @@ func (t *task) openOutput(pattern string, isError bool) (*sink, error) {
 	c := t.crew
 	options := c.order.GetStep().GetOptions()
 	// With a terminal as standard output, C's stdio does not wait for a full buffer.
-	terminal := options.GetUnbuffered() && c.strict() && !isError
+	terminal := options.GetUnbuffered() && !isError
 	to := t.callerSink(isError)
 	if pattern != "" {
 		var file *os.File
@@ -104,7 +104,7 @@ func (t *task) openOutput(pattern string, isError bool) (*sink, error) {
 			c.noteLostOutput(err)
 		}}
 		if options.GetLabel() {
-			labeler := newLabeler(file, t.rank, labelWidth(c.order.GetTotal(), c.strict()))
+			labeler := newLabeler(file, t.rank, labelWidth(c.order.GetTotal()))
 			to = &sink{
 				emit: func(data []byte) { c.noteLostOutput(labeler.write(data)) },
 				end:  func() { c.noteLostOutput(labeler.flush()) },

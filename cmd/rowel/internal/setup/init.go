@@ -40,7 +40,7 @@ type Plan struct {
 }
 
 // readImport completes the plan.
-func (p *Plan) readImport() (settings, error) {
+func (p *Plan) readImport(warn func(string)) (settings, error) {
 	s, err := readSettings(p.From)
 	path := filepath.Join(p.From, slurmimport.SpecFile)
 	text, unreadable := inputfile.Read(path, 1<<30)
@@ -49,6 +49,9 @@ func (p *Plan) readImport() (settings, error) {
 	files, ambiguous := s.byNode()
 	if err := cmp.Or(err, unreadable, invalid, missing, ambiguous); err != nil {
 		return nil, core.Errorf(core.Invalid, "--from expects the output of \"rowel import slurm\":\n%w", err)
+	}
+	for _, warning := range config.RetiredKeys(path, text) {
+		warn(warning)
 	}
 	c, _ := config.Parse("", s[slurmimport.ControllerFile]) // readSettings has checked it
 	p.Cluster, p.Port = cmp.Or(p.Cluster, c.Cluster), cmp.Or(p.Port, portOf(c.ListenAPI()))
@@ -85,7 +88,7 @@ func (m *Machine) Init(ctx context.Context, p Plan) (_ []Invitation, err error) 
 	}
 	var s settings
 	if dir := m.joinDir(); p.From != "" {
-		s, err = p.readImport()
+		s, err = p.readImport(m.Warn)
 	} else if exists(dir) {
 		s, err = readSettings(dir)
 	}

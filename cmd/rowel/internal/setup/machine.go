@@ -87,7 +87,7 @@ func (m *Machine) open() (err error) {
 	}
 	text, err := inputfile.ReadSmall(m.configFile())
 	if errors.Is(err, os.ErrNotExist) {
-		text, err = []byte("agent { spool_dir = \"/var/lib/rowel-agent\" }\nbootstrap { strict = true }\n"), nil
+		text, err = []byte("agent { spool_dir = \"/var/lib/rowel-agent\" }\n"), nil
 	}
 	if err == nil {
 		m.draft, m.config, err = parseDraft(m.configFile(), text)

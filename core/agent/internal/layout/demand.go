@@ -67,51 +67,35 @@ func (p *Pool) Admit(request *wire.StepRequest) (*Demand, error) {
 	return nil, p.explain(refusal)
 }
 
-// shapes returns the sizes to try for a request. In strict mode everything that Slurm inherits from the job is binding.
-// Otherwise inherited values apply only as far as the step then fits, and memory is not inherited.
+// shapes returns the sizes to try for a request. Everything that Slurm inherits from the job is binding.
 func (p *Pool) shapes(request *wire.StepRequest) []*wire.StepShape {
 	asked, job := cmp.Or(request.GetAsked(), &wire.StepShape{}), request.GetInherited()
-	if p.strict && request.GetOutside() {
+	if request.GetOutside() {
 		job = nil
 	}
-	bare := proto.CloneOf(asked)
+	full := proto.CloneOf(asked)
 	sizesItself := asked.GetTasks() > 0 || asked.GetTasksPerNode() > 0 ||
 		asked.GetTasksPerGpu() > 0 && asked.GetGres()+asked.GetGresPerStep() != "" ||
 		asked.GetGresPerStep() != "" && asked.GetGresPerTask() != "" ||
 		request.GetDistribution() == wire.Distribution_DISTRIBUTION_ARBITRARY && len(request.GetNodes()) > 0
 	if !sizesItself {
-		bare.Tasks = job.GetTasks()
+		full.Tasks = job.GetTasks()
 	}
-	full := proto.CloneOf(bare)
 	if asked.Gres == nil && asked.GetGresPerStep() == "" && asked.GetGresPerTask() == "" && asked.GetTasksPerGpu() == 0 {
 		full.GresPerTask, full.TasksPerGpu = job.GetGresPerTask(), job.GetTasksPerGpu()
 	}
 	if asked.GetCpusPerTask() == 0 && asked.GetCpusPerGpu() == 0 {
-		full.CpusPerGpu = job.GetCpusPerGpu()
-		if p.strict || request.GetExact() {
-			full.CpusPerTask = job.GetCpusPerTask()
-		}
+		full.CpusPerGpu, full.CpusPerTask = job.GetCpusPerGpu(), job.GetCpusPerTask()
 	}
-	if p.strict {
-		if job != nil && asked.MemoryMib == nil && asked.GetMemoryPerCpuMib() == 0 && asked.GetMemoryPerGpuMib() == 0 {
-			full.MemoryMib, full.MemoryPerCpuMib, full.MemoryPerGpuMib = job.MemoryMib, job.MemoryPerCpuMib, job.MemoryPerGpuMib
-		}
-		if asked.GetTasks() == 0 || full.GetCpusPerTask() == asked.GetCpusPerTask() {
-			return []*wire.StepShape{full}
-		}
-		narrow := proto.CloneOf(full) // Slurm 24.11 refuses what only this fits, but scripts for 0.4.0 rely on it
-		narrow.CpusPerTask = 0
-		return []*wire.StepShape{full, narrow}
+	if job != nil && asked.MemoryMib == nil && asked.GetMemoryPerCpuMib() == 0 && asked.GetMemoryPerGpuMib() == 0 {
+		full.MemoryMib, full.MemoryPerCpuMib, full.MemoryPerGpuMib = job.MemoryMib, job.MemoryPerCpuMib, job.MemoryPerGpuMib
 	}
-	shapes := []*wire.StepShape{full, bare}
-	if !sizesItself && job.GetTasksPerNode() > 0 { // fewer nodes than the job has, each as full
-		for _, shape := range shapes {
-			perNode := proto.CloneOf(shape)
-			perNode.Tasks, perNode.TasksPerNode = 0, job.GetTasksPerNode()
-			shapes = append(shapes, perNode)
-		}
+	if asked.GetTasks() == 0 || full.GetCpusPerTask() == asked.GetCpusPerTask() {
+		return []*wire.StepShape{full}
 	}
-	return shapes
+	narrow := proto.CloneOf(full) // Slurm 24.11 refuses what only this fits, but scripts for 0.4.0 rely on it
+	narrow.CpusPerTask = 0
+	return []*wire.StepShape{full, narrow}
 }
 
 func (p *Pool) newDemand(request *wire.StepRequest, shape *wire.StepShape) (*Demand, error) {
@@ -123,8 +107,8 @@ func (p *Pool) newDemand(request *wire.StepRequest, shape *wire.StepShape) (*Dem
 		return nil, fmt.Errorf("%s: no node has that much", noMemory)
 	}
 	d := &Demand{pool: p, request: request, shape: shape, tasks: shape.GetTasks()}
-	d.holds = !request.GetOverlap() && (p.strict || request.GetExact())
-	d.exact = !request.GetWhole() && (request.GetExact() || shape.GetCpusPerTask() > 0 || p.strict && shape.GetCpusPerGpu() > 0)
+	d.holds = !request.GetOverlap()
+	d.exact = !request.GetWhole() && (request.GetExact() || shape.GetCpusPerTask() > 0 || shape.GetCpusPerGpu() > 0)
 	if err := d.readGres(); err != nil {
 		return nil, err
 	}
@@ -135,7 +119,7 @@ func (p *Pool) newDemand(request *wire.StepRequest, shape *wire.StepShape) (*Dem
 			d.tasks = uint32(min(uint64(d.perStep.Count)*uint64(shape.GetTasksPerGpu()), core.MaxTasksPerJob+1))
 		}
 	}
-	if d.tasks == 0 && shape.GetTasksPerNode() == 0 && p.strict && shape.GetCpusPerTask() > 0 {
+	if d.tasks == 0 && shape.GetTasksPerNode() == 0 && shape.GetCpusPerTask() > 0 {
 		d.fill, d.exact = true, false
 	}
 	return d, p.selectNodes(d)

@@ -100,11 +100,8 @@ func (p *Pool) countNodes(d *Demand) error {
 		if perNode := d.shape.GetTasksPerNode(); perNode > 0 && d.tasks > 0 {
 			d.maxNodes = min(limit, int(ceilDiv(uint64(d.tasks), uint64(perNode))))
 		}
-		if len(d.required) > 0 && !p.strict {
-			d.maxNodes = 0 // only the listed nodes
-		}
 		d.maxNodes, d.minNodes = max(d.maxNodes, len(d.required)), max(1, len(d.required))
-		if p.strict && d.request.GetDistribution() != wire.Distribution_DISTRIBUTION_PACK {
+		if d.request.GetDistribution() != wire.Distribution_DISTRIBUTION_PACK {
 			d.minNodes = max(d.minNodes, d.maxNodes)
 		}
 	}

@@ -18,7 +18,6 @@ type offer struct {
 	position int // among the job's nodes
 	demand   *Demand
 	respect  bool // resources that other steps hold are not available
-	strict   bool
 	freeCPUs []uint32
 	capacity uint32 // the most tasks that fit
 	limit    error  // why one more does not fit
@@ -28,7 +27,7 @@ type offer struct {
 
 func (p *Pool) offer(position int, d *Demand, respect bool) *offer {
 	n := p.nodes[position]
-	o := &offer{node: n, position: position, demand: d, respect: respect, strict: p.strict}
+	o := &offer{node: n, position: position, demand: d, respect: respect}
 	if n.lost != "" {
 		o.limit = lostError{n.lost}
 		return o
@@ -85,7 +84,7 @@ func (o *offer) takeGres(part *Part, tasks, stepGPUs uint32) error {
 	}
 	other := d.other
 	allShards := o.Shards != "" && d.allGPUs && other.Count(core.GresShard) == 0
-	if allShards && o.strict {
+	if allShards {
 		other = other.Plus(shardsOf(o.other))
 	}
 	var fits bool
@@ -113,14 +112,11 @@ func (o *offer) takeGres(part *Part, tasks, stepGPUs uint32) error {
 		wanted = []core.GresItem{{Name: gpu, Type: d.perStep.Type, Count: stepGPUs}}
 	case d.allGPUs && perGPU > 0:
 		wanted = []core.GresItem{{Name: gpu, Count: uint32(ceilDiv(uint64(tasks), uint64(perGPU)))}}
-	case d.allGPUs && o.strict && o.Requested.Count(gpu) > 0:
+	case d.allGPUs && o.Requested.Count(gpu) > 0:
 		wanted, _ = splitGres(o.Requested)
 		slices.Reverse(wanted) // named types first
-	case d.allGPUs && o.strict:
-		wanted = []core.GresItem{{Name: gpu, Count: uint32(len(o.gpus))}}
 	case d.allGPUs:
-		part.GPUs = usable(o.gpus, "", false)
-		return nil
+		wanted = []core.GresItem{{Name: gpu, Count: uint32(len(o.gpus))}}
 	}
 	for _, item := range wanted {
 		free := slices.DeleteFunc(usable(o.gpus, item.Type, o.respect), func(i uint32) bool {

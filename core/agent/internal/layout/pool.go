@@ -27,9 +27,8 @@ type Node struct {
 
 // Pool is the resources of a job and what its steps use of them. It is not safe for concurrent use.
 type Pool struct {
-	nodes  []*node
-	index  map[string]int
-	strict bool
+	nodes []*node
+	index map[string]int
 }
 
 // slot is one CPU or GPU.
@@ -50,9 +49,9 @@ type node struct {
 	taken      bool   // by another part of the step that is being planned
 }
 
-// NewPool returns the idle resources of a job. strict selects Slurm's defaults for steps.
-func NewPool(nodes []Node, strict bool) *Pool {
-	p := &Pool{index: make(map[string]int, len(nodes)), strict: strict}
+// NewPool returns the idle resources of a job.
+func NewPool(nodes []Node) *Pool {
+	p := &Pool{index: make(map[string]int, len(nodes))}
 	for i, share := range nodes {
 		n := &node{Node: share, cpus: make([]slot, share.CPUs)}
 		n.ThreadsPerCore = max(1, n.ThreadsPerCore)

@@ -27,9 +27,6 @@ type request struct {
 
 const requestBytes = 16
 
-// leaveProcesses is the only other packet. Without it, the processes of the step are killed when the connection ends.
-const leaveProcesses = "leave"
-
 func (r request) encode() []byte {
 	data := binary.LittleEndian.AppendUint32(nil, r.step)
 	data = binary.LittleEndian.AppendUint32(data, r.tasks)
@@ -66,19 +63,14 @@ func Open(step uint32, tasks int, memoryMiB uint64) *Lease {
 	}
 	l := &Lease{Step: cgroupfs.Step{Dir: dir, Tasks: tasks}, conn: conn}
 	if unix.Access(l.Task(0).JoinFile(), unix.W_OK) != nil {
-		l.Close(false)
+		l.Close()
 		return nil
 	}
 	return l
 }
 
-// Close ends the step. The shim kills its remaining processes, unless they are left until the job ends.
-func (l *Lease) Close(leave bool) {
-	if leave {
-		_, _ = l.conn.Write([]byte(leaveProcesses)) // a shim that is gone kills nothing
-	}
-	_ = l.conn.Close()
-}
+// Close ends the step. The shim kills its remaining processes.
+func (l *Lease) Close() { _ = l.conn.Close() }
 
 // LeaveStep moves this process out of its step, so that it lasts until the job ends. Its present children stay.
 func LeaveStep() {

@@ -102,8 +102,8 @@ func (s *Server) serve(conn *net.UnixConn, caller int) {
 		return
 	}
 	_, _ = conn.Write([]byte(step.Path)) // the read notices a caller that is gone
-	n, _ = conn.Read(packet)
-	s.end(step, string(packet[:max(n, 0)]) == leaveProcesses)
+	_, _ = conn.Read(packet)             // until the connection ends
+	s.end(step)
 }
 
 func size(tasks int) int {
@@ -140,26 +140,20 @@ func (s *Server) create(r request) (step cgroupfs.Step, err error) {
 	return step, nil
 }
 
-// end removes a step's cgroup. Unless its processes are left, it kills them until they are gone or the job has ended.
-func (s *Server) end(step cgroupfs.Step, leave bool) {
+// end removes a step's cgroup. It kills its processes until they are gone or the job has ended.
+func (s *Server) end(step cgroupfs.Step) {
 	backoff := retry.New(time.Millisecond, 5*time.Second, retry.NoJitter)
-	for !s.tryEnd(step, leave) {
+	for !s.tryEnd(step) {
 		step.Kill()
 		time.Sleep(backoff.Next())
 	}
 }
 
-func (s *Server) tryEnd(step cgroupfs.Step, leave bool) (done bool) {
+func (s *Server) tryEnd(step cgroupfs.Step) (done bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.running, step)
-	if s.closed || s.remove(step) {
-		return true
-	}
-	if leave {
-		s.ended = append(s.ended, step)
-	}
-	return leave
+	return s.closed || s.remove(step)
 }
 
 // remove reports whether a step was empty. The caller holds mu.

@@ -170,7 +170,7 @@ func (m *Manager) newPool(c Component) *layout.Pool {
 			nodes[i].ThreadsPerCore = c.ThreadsPerCore[i]
 		}
 	}
-	pool := layout.NewPool(nodes, m.config.Slurm.GetStrict())
+	pool := layout.NewPool(nodes)
 	pool.SetLost(m.lost)
 	return pool
 }
@@ -260,11 +260,12 @@ func (m *Manager) start(s *step) bool {
 		Nodes: nodes, Warnings: warnings,
 		Context: &wire.StepContext{
 			Job: uint64(job.ID), Attempt: job.Attempt,
-			Step: new(s.id), Strict: m.config.Slurm.GetStrict(), MpiDefault: m.config.Slurm.GetMpiDefault(),
+			Step: new(s.id), MpiDefault: m.config.Slurm.GetMpiDefault(),
 			KillWaitMilliseconds: uint32(m.config.KillWait.Milliseconds()),
 			JobName:              job.Spec.Name, User: job.Spec.User, ArrayJob: uint64(job.ArrayID), ArrayIndex: job.ArrayIndex,
-			ReportInterrupt: m.config.Slurm.GetReportInterrupt(), KillAfterTerm: m.config.Slurm.GetKillAfterTerm(),
 			Defaults: m.config.Slurm.GetStepDefaults(),
+
+			Strict: true, ReportInterrupt: true, KillAfterTerm: true, // they select today's behaviour in the programs of 0.7.0
 		},
 	})
 	s.demand = nil

@@ -48,7 +48,7 @@ func NewProgram(commands func(now command.Clock) []*cli.Command) Program {
 		app := command.NewApp(buildinfo.Version(""), remote.GlobalFlags(), commands(now))
 		command.UseSite(app, remote.SiteOptions)
 		app.Reader, app.Writer, app.ErrWriter = stdin, stdout, stderr
-		return command.RunWith(app, words[1:], slurmcmd.StrictFailure)
+		return command.RunWith(app, words[1:], slurmcmd.TranslateFailure)
 	}
 }
 

@@ -72,7 +72,7 @@ func writeHelp(w io.Writer, line *Line) error {
 // firstSteps opens the program's help, and fits on one screen with its heading.
 const firstSteps = `
 EXAMPLE
-  rowel dev --strict                   # start a cluster on this machine
+  rowel dev                            # start a cluster on this machine
   rowel run -- hostname                # run a command and show its output
   rowel submit --time 2h train.sh      # queue a script; output: slurm-ID.out
   rowel submit -- python3 train.py     # queue a command

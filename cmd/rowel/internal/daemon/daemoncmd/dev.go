@@ -52,8 +52,8 @@ func Dev(console Console) *cli.Command {
 as a job, shows its output and scheduling decision, and returns its exit code. Without one, also serves the web
 console and runs until interrupted; your commands then use it if they find no other cluster. It logs only errors,
 unless it has a --config file.`,
-			`rowel dev --strict
-			rowel dev --strict --port 0 -- examples/hello.sh`,
+			`rowel dev
+			rowel dev --port 0 -- examples/hello.sh`,
 			"N the command's exit code; 128+signal if a signal killed it",
 			"0 interrupted, without a command", command.ExitUsage,
 			"69 a port is in use, or --wasm cannot build the policy", "70 the Raft core failed", "73 the data directory cannot be created or is locked",
@@ -65,7 +65,7 @@ unless it has a --config file.`,
 				Name: "port", Value: defaultDevPort,
 				Usage: "`N` API port; the console uses N+3, Raft N+4, metrics N+5, probes N+6; 0 picks free ports (default: 6817)",
 			},
-			&cli.BoolFlag{Name: "strict", Usage: "create the cluster in strict mode; an existing one keeps its mode (default: bootstrap.strict)"},
+			&cli.BoolFlag{Name: "strict", Hidden: true}, // the manual of 0.7.0 has it
 			&cli.BoolFlag{Name: "wasm", Usage: "wait until the default policy runs as WebAssembly; it starts as native code"},
 		},
 		Action: func(c *cli.Context) error { return runDev(c, console) },
@@ -79,6 +79,9 @@ func runDev(c *cli.Context, console Console) error {
 	}
 	if err := bindLoopback(loaded, c.Int("port")); err != nil {
 		return command.UsageErrorf("dev: %w", err)
+	}
+	if c.IsSet("strict") && !c.Bool("strict") {
+		command.Warn(c.App.ErrWriter, "warning: --strict=false has no effect, so remove it: Rowel has one behaviour, which is Slurm's (docs/upgrading.md)")
 	}
 	argv := c.Args().Slice()
 	if len(argv) > 0 && argv[0] == "--" {

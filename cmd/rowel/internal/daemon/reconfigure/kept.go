@@ -15,14 +15,12 @@ import (
 // keptKeys are those that slurm.conf cannot express. The import's value counts only where the cluster has none.
 const keptKeys = `reservations options drain_limit fallback_qos optional_accounts user_aliases
 	rights.admins rights.operators rights.viewers rights.feed_writers rights.login_nodes rights.admin_nodes rights.nodes_end_drains
-	priority.billing priority.prorate_shards priority.slurm_sprio
-	slurm.single_tres_line slurm.private_tmpdir slurm.forward_interrupt slurm.kill_after_term slurm.core_for_each_cpu
-	slurm.root_tokens_act_for_others
+	priority.billing priority.prorate_shards
+	slurm.single_tres_line slurm.root_tokens_act_for_others
 	partitions.*.preempt_peers partitions.*.deny.groups`
 
 // keptJobKeys are likewise in the jobs blocks of the cluster and of each partition.
-const keptJobKeys = `max_requeue_delay exclusive_memory zero_means_all_memory prefer_most_nodes refuse_infeasible
-	requeue_finished_elements deny_on_limit slurm_time_limits recount_licenses report_lost_access max_peer_restarts
+const keptJobKeys = `max_requeue_delay exclusive_memory refuse_infeasible deny_on_limit max_peer_restarts
 	recovery_grace store_failed_scripts store_failed_environments failed_environments_for
 	bill_node_failures max_memory.per_gpu_mib max_memory.all`
 

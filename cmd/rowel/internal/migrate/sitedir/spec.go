@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,7 +36,7 @@ const (
 )
 
 // ReadSpec reads a specification, and the agents' files and the feeds beside it. The path may be its directory.
-func ReadSpec(path string) (*Cluster, error) {
+func ReadSpec(path string, warnings io.Writer) (*Cluster, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path = filepath.Join(path, slurmimport.SpecFile)
 	}
@@ -47,6 +48,7 @@ func ReadSpec(path string) (*Cluster, error) {
 	if err != nil {
 		return nil, &command.ExitError{Code: core.ExitBadInput, Err: err}
 	}
+	command.WarnAll(warnings, config.RetiredKeys(path, text))
 	var files []slurmimport.File
 	entries, err := os.ReadDir(filepath.Dir(path))
 	for _, entry := range entries {

@@ -173,7 +173,6 @@ func readNodes(in Input) (*importer, error) {
 	if len(records) == 0 {
 		return nil, errors.New(in.SlurmConf + ": the file has no settings")
 	}
-	im.spec.Slurm.Strict = true
 	if s := im.take(im.global, "clustername"); s != nil {
 		if im.spec.Slurm.ClusterName = strings.ToLower(s.Value); core.ValidateNodeName(s.Value) != nil {
 			im.invalid(s, "up to 63 letters, digits, '-', '_' and '.'")

@@ -33,7 +33,7 @@ type statusOutput struct {
 	Warnings   []string          `json:"warnings"`   // problems that need attention
 	User       *string           `json:"user"`       // authenticated caller; null if not reported
 	UserRole   *string           `json:"user_role"`  // the caller's role: viewer, user, operator or admin
-	Mode       *string           `json:"mode"`       // strict or non-strict; null if the controller is not ready
+	Mode       string            `json:"mode"`       // a constant, for the scripts of earlier releases
 
 	AgentCertificates *certificatesOutput `json:"agent_certificates"` // summary of the agents' certificates; null without TLS
 }
@@ -95,9 +95,6 @@ expiry of an agent certificate, and warnings. A follower adds the leader's warni
 			}
 			status.Warnings = append(status.Warnings, leadersWarnings(c.Context, client, status)...)
 			output := toStatusOutput(status)
-			if status.GetReady() == "ok" {
-				output.Mode = modeOf(c.Context, client)
-			}
 			return command.Printf(c, output, "%s", statusText(output))
 		}),
 	}
@@ -131,22 +128,6 @@ func leadersWarnings(ctx context.Context, client *api.Client, own *wire.StatusRe
 	return warnings
 }
 
-// modeTimeout keeps status from hanging on a controller that fails after its first answer.
-const modeTimeout = 5 * time.Second
-
-// modeOf returns the name of the cluster's mode, or nil if it is unknown.
-func modeOf(ctx context.Context, client *api.Client) *string {
-	ctx, cancel := context.WithTimeout(ctx, modeTimeout)
-	defer cancel()
-	switch settings, err := client.SlurmSettings(ctx); {
-	case err != nil:
-		return nil
-	case settings.Strict:
-		return new("strict")
-	}
-	return new("non-strict")
-}
-
 func toStatusOutput(s *wire.StatusResponse) statusOutput {
 	out := statusOutput{
 		Cluster: s.GetCluster(), ClusterID: s.GetClusterId(),
@@ -158,7 +139,7 @@ func toStatusOutput(s *wire.StatusResponse) statusOutput {
 		},
 		Leader: view.OrNull(s.GetLeader()), Members: view.List(s.GetMembers(), toMemberOutput), Warnings: append([]string{}, s.GetWarnings()...),
 		Jobs: map[string]uint32{}, Nodes: map[string]uint32{}, User: view.OrNull(s.GetUser()),
-		UserRole: view.OrNull(s.GetUserRole()),
+		UserRole: view.OrNull(s.GetUserRole()), Mode: "strict",
 	}
 	maps.Copy(out.Jobs, s.GetJobs())
 	maps.Copy(out.Nodes, s.GetNodes())
@@ -195,7 +176,6 @@ func statusText(s statusOutput) string {
 	fmt.Fprintf(&b, "Raft        %s, term %d, applied %d of %d, snapshot at %d\n", c.Role, c.Term, c.AppliedIndex,
 		c.LastIndex, c.SnapshotIndex)
 	fmt.Fprintf(&b, "Leader      %s\n", leader)
-	fmt.Fprintf(&b, "Mode        %s\n", *cmp.Or(s.Mode, new("unknown")))
 	if s.Policy != nil {
 		fmt.Fprintf(&b, "Policy      %s\n", policyText(s.Policy))
 		if job := s.Policy.IdleWaitJob; job != nil {

@@ -41,7 +41,7 @@ If the plugin is active, in any version, it keeps each setting that no option re
 @VERSION can be omitted if only one is installed. For a shipped plugin it defaults to the active one; if none is
 installed, it is installed first. Names in the configuration that match nothing in the cluster cause a warning.`,
 			`rowel plugin activate ./patience
-			rowel plugin activate strict@1.0.0
+			rowel plugin activate mypolicy@1.0.0
 			rowel plugin activate disk --interval 30s --fail-after 2
 			rowel plugin activate backfill@1.1.0 --config backfill.json --partition main`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage,
@@ -202,8 +202,8 @@ func pluginDeactivateCommand() *cli.Command {
 		Description: command.Manual(`The plugin stays installed, and rowel plugin rollback reactivates it. A deactivated
 policy is replaced by the first of: the cluster's policy, plugins.policy in the configuration, the embedded
 policy.`,
-			`rowel plugin deactivate strict
-			rowel plugin deactivate strict --partition main`,
+			`rowel plugin deactivate mypolicy
+			rowel plugin deactivate mypolicy --partition main`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(partitionOfPolicyFlag(), command.JSONFlag()),
 		Before: command.Args(1, 1),
@@ -238,7 +238,7 @@ func pluginRollbackCommand() *cli.Command {
 		ArgsUsage: "NAME",
 		Description: command.Manual(`Restores the previous plugin of that slot, with its settings and position. Up to
 eight changes can be undone. The restored plugin is tested first, as by rowel plugin activate.`,
-			"rowel plugin rollback strict", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			"rowel plugin rollback mypolicy", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(partitionOfPolicyFlag(), command.JSONFlag()),
 		Before: command.Args(1, 1),
 		Action: remote.Action(func(c *cli.Context, client *api.Client) error {
@@ -269,7 +269,7 @@ func pluginResetCommand() *cli.Command {
 		ArgsUsage: "NAME",
 		Description: command.Manual(`Closes the circuit breaker of a plugin, or of the embedded policy, on every
 controller. A plugin that failed to start is retried at once.`,
-			"rowel plugin reset strict", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			"rowel plugin reset mypolicy", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(1, 1),
 		Action: remote.Action(func(c *cli.Context, client *api.Client) error {

@@ -42,7 +42,7 @@ func pluginHistoryCommand() *cli.Command {
 		Description: command.Manual("Lists installations, activations and removals of all plugins, or of the named one.\n"+
 			"The cluster keeps the last "+strconv.Itoa(core.MaxPluginEvents)+".",
 			`rowel plugin history
-			rowel plugin history strict --limit 5`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
+			rowel plugin history mypolicy --limit 5`, command.ExitDone, command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.IntFlag{Name: "limit", Value: 100, Usage: "`N` maximum number of events (default: 100)"},
 			command.NoHeaderFlag(), command.JSONFlag(),

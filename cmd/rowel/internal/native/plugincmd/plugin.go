@@ -84,8 +84,8 @@ new version. A URL or an oci:// reference is downloaded with its signature, and 
 in @sha256:HEX.
 NAME is a shipped plugin. If it is not prebuilt, the Go on PATH builds it once. The names are:
 `+shippedList()+".",
-			`rowel plugin install strict.wasm
-			rowel plugin install strict.wasm --sha256 "$(cut -d' ' -f1 strict.wasm.sha256)"`,
+			`rowel plugin install mypolicy.wasm
+			rowel plugin install mypolicy.wasm --sha256 "$(cut -d' ' -f1 mypolicy.wasm.sha256)"`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, exitModule, command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.StringFlag{Name: "sha256", Usage: "`HEX` refuse the file unless it has this SHA-256 (default: no check of a local file)"},
@@ -174,7 +174,7 @@ func pluginRemoveCommand() *cli.Command {
 		ArgsUsage: "NAME@VERSION",
 		Description: command.Manual(`Removes one version of a plugin from every controller and from the rollback
 history. An active version cannot be removed.`,
-			"rowel plugin remove strict@1.0.0",
+			"rowel plugin remove mypolicy@1.0.0",
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(1, 1),

@@ -27,7 +27,7 @@ func pluginPushCommand() *cli.Command {
 		Description: command.Manual(`Validates a plugin, uploads it with its signature as a Wasm OCI artifact, and prints a block for the
 specification. The default tag is the plugin's version. It uses the credentials of docker login or podman login,
 and needs no cluster. NAME is a shipped plugin.`,
-			"rowel plugin push strict.wasm oci://registry.example.org/hpc/strict",
+			"rowel plugin push mypolicy.wasm oci://registry.example.org/hpc/mypolicy",
 			command.ExitDone, "1 the registry denies access, or the tag has another module", command.ExitUsage,
 			"65 the file is not a valid plugin", "69 the registry is unreachable"),
 		Flags: []cli.Flag{

@@ -85,8 +85,8 @@ recorded ones. If the recording has calls of the same module, only those are rep
 be identical. For any other module, the command lists the decisions that differ. Faults are shown with stack
 traces. It needs no cluster. For an automation, it compares the actions, the timer and the state changes.
 NAME is a shipped plugin: see rowel plugin install --help.`,
-			`rowel plugin replay strict.wasm cycles.bin
-			rowel plugin replay strict-2.wasm cycles.bin --config strict.json --json`,
+			`rowel plugin replay mypolicy.wasm cycles.bin
+			rowel plugin replay mypolicy-2.wasm cycles.bin --config mypolicy.json --json`,
 			"0 no differences", "1 the results differ", command.ExitUsage,
 			"65 an input file is invalid, or the policy rejects its configuration", exitNoModule),
 		Flags: []cli.Flag{

@@ -59,7 +59,7 @@ Each kind has one shadow at a time, which continues across failovers until "stop
 active one, and lists what the other kinds would have done, since shadowing began or the leader changed.
 For a health check, the command waits up to 20 s for its first result on each node, and prints those.
 A source or a shipped plugin is built and installed first, as by "activate". @VERSION can be omitted if only one is installed.`,
-			`rowel plugin shadow strict@2.0.0 --config strict.json
+			`rowel plugin shadow mypolicy@2.0.0 --config mypolicy.json
 			rowel plugin shadow disk --interval 30s
 			rowel plugin shadow report
 			rowel plugin shadow stop check

@@ -211,7 +211,7 @@ func pluginShowCommand() *cli.Command {
 		ArgsUsage: "NAME[@VERSION]",
 		Description: command.Manual(`Prints the manifest of each installed version, where it is active, and its
 configuration.`,
-			"rowel plugin show strict", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			"rowel plugin show mypolicy", command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
 		Flags:  remote.Flags(command.JSONFlag()),
 		Before: command.Args(1, 1),
 		Action: func(c *cli.Context) error {

@@ -36,12 +36,12 @@ func pluginStateCommand() *cli.Command {
 		Subcommands: []*cli.Command{{
 			Name: "show", Usage: "list the keys and values of a plugin", ArgsUsage: "NAME",
 			Description: command.Manual("Prints the state that all versions of the plugin share. Long values are shortened, except with --json. Requires the admin role.",
-				"rowel plugin state show strict", exits...),
+				"rowel plugin state show mypolicy", exits...),
 			Flags: remote.Flags(command.JSONFlag()), Before: command.Args(1, 1), Action: remote.Action(showState),
 		}, {
 			Name: "clear", Usage: "delete all keys of a plugin", ArgsUsage: "NAME",
 			Description: command.Manual("Deletes the plugin's state permanently. An active plugin continues with an empty state. Requires the admin role.",
-				"rowel plugin state clear strict", exits...),
+				"rowel plugin state clear mypolicy", exits...),
 			Flags: remote.Flags(command.JSONFlag()), Before: command.Args(1, 1), Action: remote.Action(clearState),
 		}},
 	}

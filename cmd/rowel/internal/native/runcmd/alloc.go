@@ -147,7 +147,7 @@ func allocDetached(c *cli.Context, requests batch.Components) error {
 		if err != nil {
 			return err
 		}
-		job, _, err := awaitRunning(ctx, newProgress(c, client, r), client, ref, r.Immediate())
+		job, _, err := awaitRunning(ctx, progress{c, r.Quiet}, client, ref, r.Immediate())
 		if err == nil {
 			announce(c, r, job)
 		}

@@ -51,11 +51,7 @@ func forecast(c *cli.Context, client *api.Client, components []core.Submission) 
 	if c.Bool("json") {
 		return view.WriteJSON(c.App.Writer, view.ToExplanation(&f.Explanation))
 	}
-	name := command.Name(c)
-	if isStrict(c, client) {
-		name = slurmName(c)
-	}
-	_, err = fmt.Fprintf(c.App.ErrWriter, "%s: %s\n", name, forecastSentence(&f.Explanation, f.CPUs, len(components)))
+	_, err = fmt.Fprintf(c.App.ErrWriter, "%s: %s\n", slurmName(c), forecastSentence(&f.Explanation, f.CPUs, len(components)))
 	return err
 }
 

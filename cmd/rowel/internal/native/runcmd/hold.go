@@ -37,7 +37,7 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 	return remote.Do(c, func(client *api.Client) error {
 		ctx, cancel := context.WithCancelCause(c.Context)
 		defer cancel(nil)
-		p := newProgress(c, client, r)
+		p := progress{c, r.Quiet}
 		job, hold, amended, err := awaitNodes(ctx, p, client, r, components)
 		if err != nil {
 			return err
@@ -64,7 +64,7 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 		}
 		code, undisturbed, err := use(ctx, submission, job, append(amended, variables...))
 		if context.Cause(ctx) == errJobFinished {
-			return command.ExitWith(p.terminatedCode(code, err))
+			return command.ExitWith(terminatedCode(code))
 		}
 		released.Store(true)
 		p.report(stageRelinquished, job.ID)
@@ -84,7 +84,7 @@ func withAllocation(c *cli.Context, requests batch.Components, name string, use 
 			err = errors.Join(err, cancelJob(client, job.ID))
 		}
 		if stopping != nil || context.Cause(ctx) == errJobFinished { // perhaps only since the cancellation
-			code = p.terminatedCode(code, err)
+			code = terminatedCode(code)
 		}
 		return errors.Join(command.ExitWith(code), err)
 	})
@@ -206,8 +206,6 @@ const reasonTimeout = 5 * time.Second
 // amended has the variables that admission rules have set: the job was submitted without any.
 func awaitRunning(ctx context.Context, p progress, client *api.Client, ref core.JobRef, immediate time.Duration) (_ *core.Job, amended []string, _ error) {
 	began, queued := time.Now(), false
-	explaining, explained := context.WithCancel(ctx)
-	defer explained()
 	delays := backoff.ExponentialBackOff{
 		InitialInterval: time.Millisecond, MaxInterval: 300 * time.Millisecond, Multiplier: 1.5,
 	}
@@ -231,10 +229,8 @@ func awaitRunning(ctx context.Context, p progress, client *api.Client, ref core.
 		case immediate > 0 && time.Since(began) >= immediate:
 			return nil, nil, errors.Join(core.Errorf(core.Conflict, "Unable to allocate resources: %w", step.ErrBusy), cancelJob(client, ref.ID))
 		case !queued && (jobs[0].Reason != core.ReasonNone || time.Since(began) >= reasonTimeout):
-			if queued = true; !p.strict() {
-				a := &Attachment{Stderr: p.c.App.ErrWriter, ReasonInterval: time.Second}
-				go a.reportPendingReason(explaining, client, ref)
-			} else if immediate == 0 {
+			queued = true
+			if immediate == 0 {
 				if jobs[0].Reason == core.ReasonPartitionDown {
 					p.report(stagePartitionDown, ref.ID)
 				}

@@ -2,31 +2,18 @@ package runcmd
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmcli"
 	"github.com/rowelhq/rowel/core"
-	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // slurmName returns sbatch, srun or salloc.
 func slurmName(c *cli.Context) string { return c.Command.Aliases[0] }
-
-// isStrict reports whether the cluster is in strict mode. An error counts as no.
-func isStrict(c *cli.Context, client *api.Client) bool {
-	ctx, cancel := context.WithTimeout(c.Context, 10*time.Second) // the calls of an attached client never give up
-	defer cancel()
-	settings, _ := client.SlurmSettings(ctx)
-	return settings.Strict
-}
 
 // stage has the lines that Slurm's srun and salloc print at one stage of an allocation. JOB stands for the job's ID.
 type stage struct{ srun, salloc string }
@@ -46,19 +33,10 @@ var (
 	stageRelinquished = stage{"", "Relinquishing job allocation JOB"}
 )
 
-// progress reports the stages of an allocation, in strict mode.
+// progress reports the stages of an allocation.
 type progress struct {
-	c      *cli.Context
-	quiet  bool
-	strict func() bool
-}
-
-func newProgress(c *cli.Context, client *api.Client, r *batch.Request) progress {
-	p := progress{c, r.Quiet, sync.OnceValue(func() bool { return isStrict(c, client) })}
-	if slurmName(c) == "salloc" {
-		go p.strict() // its last line must not wait for a controller
-	}
-	return p
+	c     *cli.Context
+	quiet bool
 }
 
 // report prints the lines of a stage, and reports whether it had any.
@@ -67,7 +45,7 @@ func (p progress) report(s stage, job core.JobID) bool {
 	if name == "salloc" {
 		text = s.salloc
 	}
-	if text == "" || p.quiet || !p.strict() {
+	if text == "" || p.quiet {
 		return false
 	}
 	for line := range strings.SplitSeq(text, "\n") {
@@ -87,20 +65,12 @@ func (p progress) reportEnd(job *core.Job) {
 	}
 }
 
-// terminatedCode returns the exit code after the job was terminated, given the result of its command. Slurm passes on
-// the 0 of tasks that handled the signal.
-func (p progress) terminatedCode(code int, err error) int {
-	if err == nil && p.strict() {
-		return code
-	}
-	return max(code, core.ExitFailure)
-}
+// terminatedCode returns the exit code after the job was terminated, given that of its command. Slurm passes on the 0 of
+// tasks that handled the signal, which reports unfinished work as a success.
+func terminatedCode(code int) int { return max(code, core.ExitFailure) }
 
 // failPending returns the error for a job that has ended before it got its nodes.
 func (p progress) failPending(job *core.Job) error {
-	if !p.strict() {
-		return exitWithJobs([]*core.Job{job}, p.c.App.ErrWriter)
-	}
 	if job.State == core.JobCancelled {
 		p.report(stageCancelled, job.ID)
 	}

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,9 +16,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/remote"
-	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/step"
-	api "github.com/rowelhq/rowel/core/api/client"
 )
 
 // exitInterrupted is the exit code after SIGINT.
@@ -38,8 +34,7 @@ func Run(now command.Clock) *cli.Command {
 share of its CPUs, memory and GPUs. Elsewhere it first submits a job of the requested size and waits for it.
 Each task finds its rank in SLURM_PROCID, and the tasks of an MPI program form one world. Their output appears here,
 they read standard input unless --input says otherwise, and signals reach them all. The exit code is the highest of theirs.
-A second Ctrl-C within a second kills the tasks of a step. For a new job of one task that runs without a step, Ctrl-C
-cancels the job, and a second Ctrl-C detaches from it.
+Ctrl-C prints the states of the tasks, and a second one within a second kills them.
 A ":" begins the next part of a heterogeneous step, which runs on other nodes: in the next component of a heterogeneous
 job. The parts share one range of ranks, and one without a command gets the next one's.`,
 			`rowel run -c4 --mem=2G -- make -j4 test
@@ -47,7 +42,7 @@ job. The parts share one range of ranks, and one without a command gets the next
 			"N the command's exit code; 128+signal if a signal killed it",
 			"1 output was lost, or the job ended as TIMEOUT, CANCELLED, NODE_FAIL or similar; standard error has the reason",
 			command.ExitUsage, "65 the cluster rejected the request", command.ExitUnavailable,
-			"130 detached by a second Ctrl-C"),
+			"130 interrupted while the job was pending"),
 		Flags:  remote.Flags(command.OptionFlags(batch.OnRun)...),
 		Action: func(c *cli.Context) error { return withExitVariables(runJob(c, now())) },
 	}
@@ -129,49 +124,11 @@ func withExitVariables(err error) error {
 	return err
 }
 
-// runNewJob submits a job for the command. One task that needs nothing of a step is the job's own process, so that it
-// can be detached, except in strict mode.
+// runNewJob submits a job for the command, and runs it as that job's step.
 func runNewJob(c *cli.Context, now time.Time, parts []*part, sender batch.Submitter) error {
 	requests, err := newJobRequests(c, now, parts, sender.Environment)
 	if err != nil {
 		return err
-	} else if len(parts) > 1 {
-		return runInNewJob(c, requests, parts, sender)
 	}
-	r, payload := requests[0], core.Payload{Argv: parts[0].argv}
-	alone := *r
-	input := alone.TakeInput()
-	job, notes, err := alone.Submission(payload, filepath.Base(payload.Argv[0]), sender)
-	if err != nil {
-		return command.UsageErrorf("%s: %w", command.Name(c), err)
-	}
-	if job.Spec.Tasks > 1 || r.NeedsStep() || os.Getenv("SLURM_HOSTFILE") != "" || forwardsStdin(c, input, &job.Spec) {
-		return runInNewJob(c, requests, parts, sender)
-	}
-	if err := checkInputTask(c, input, job.Spec.Tasks); err != nil {
-		return err
-	}
-	if input.File != "" {
-		terms := *job.Spec.On()
-		terms.Input = input.File
-		job.Spec.Terms = &terms
-	}
-	return remote.Do(c, func(client *api.Client) error {
-		if err := checkClusters(c, client, r); err != nil {
-			return err
-		}
-		if settings, err := client.SlurmSettings(c.Context); err == nil && settings.Strict {
-			return runInNewJob(c, requests, parts, sender)
-		} else if core.KindOf(err) == core.Unavailable {
-			return err
-		}
-		command.WarnAll(c.App.ErrWriter, notes)
-		interrupts := make(chan os.Signal, 2)
-		signal.Notify(interrupts, unix.SIGINT, unix.SIGTERM)
-		defer stopLater(interrupts)
-		attach(job)
-		return Follow(c.Context, client, job, &Attachment{
-			Stdout: c.App.Writer, Stderr: c.App.ErrWriter, Interrupts: interrupts, ReasonInterval: time.Second,
-		})
-	})
+	return runInNewJob(c, requests, parts, sender)
 }

@@ -105,7 +105,7 @@ func submit(c *cli.Context, now time.Time) error {
 		command.WarnAll(c.App.ErrWriter, submitted.Notes)
 		var short, long string // what follows the ID
 		if r.Clusters != "" {
-			if settings, _ := client.SlurmSettings(c.Context); settings.Strict { // the job is queued, so its ID must be printed
+			if settings, err := client.SlurmSettings(c.Context); err == nil { // the job is queued, so its ID must be printed
 				short, long = ";"+settings.Name(), " on cluster "+settings.Name()
 			}
 		}

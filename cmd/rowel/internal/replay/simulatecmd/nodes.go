@@ -23,7 +23,7 @@ import (
 // open reads a specification, unless its path is empty, and the nodes that the flags give in place of its own.
 func (s *side) open(c *cli.Context, spec string) error {
 	if spec != "" {
-		cluster, err := sitedir.ReadSpec(spec)
+		cluster, err := sitedir.ReadSpec(spec, c.App.ErrWriter)
 		if err != nil {
 			return err
 		}
@@ -51,7 +51,7 @@ func (s *side) open(c *cli.Context, spec string) error {
 // replaceSpec takes another specification. The nodes stay, unless it has its own. Those of --nodes and --inventory always
 // stay, and those of --slurm-conf unless the two specifications come with different ones.
 func (s *side) replaceSpec(c *cli.Context, path string) error {
-	cluster, err := sitedir.ReadSpec(path)
+	cluster, err := sitedir.ReadSpec(path, c.App.ErrWriter)
 	if err != nil {
 		return err
 	}

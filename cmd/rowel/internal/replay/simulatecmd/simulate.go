@@ -28,10 +28,10 @@ who gains and who loses. A job that ran is exempt from what the unchanged config
 without a comparison. --automation and --faults add automations and node faults, and report useful work and powered node-hours.
 --fill runs a GPU packing test instead: jobs arrive in random order, none ends, and those that do not start are dropped.`,
 			`rowel simulate --trace rowel-assessment --against-spec new.hcl --report new.html
-			rowel simulate --policy strict.wasm --against backfill --trace CTC-SP2-1996-3.1-cln.swf.gz --plot ctc.svg
+			rowel simulate --policy mypolicy.wasm --against backfill --trace CTC-SP2-1996-3.1-cln.swf.gz --plot ctc.svg
 			rowel simulate --trace sacct.txt --slurm-conf /etc/slurm/slurm.conf
 			rowel simulate --policy pack-gpu --trace pods.csv --inventory nodes.csv --fill 1.3 --runs 10
-			rowel simulate --policy strict.wasm --from-history --nodes 200x64x256G`,
+			rowel simulate --policy mypolicy.wasm --from-history --nodes 200x64x256G`,
 			command.ExitDone, command.ExitUsage,
 			"65 an input file is invalid, a policy refuses its configuration, or every job is refused",
 			command.ExitUnavailable, command.ExitCannotCreate),

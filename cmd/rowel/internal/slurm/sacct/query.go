@@ -117,22 +117,19 @@ func (q *query) setStates(names []string) (err error) {
 
 // fetch returns the selected jobs in Slurm's order.
 func (q *query) fetch(ctx context.Context, from *client.Client, options *acctfields.Options, warn func(string)) ([]*core.Job, error) {
-	q.window = q.window.withDefaults(options, len(q.refs) > 0, q.byState)
+	q.window = q.window.withDefaults(options.Now, len(q.refs) > 0, q.byState)
 	filter := q.filter
 	filter.Since, filter.Limit = q.window.start, maxJobs
 	for _, ref := range q.refs {
 		filter.IDs = append(filter.IDs, ref.Job.ID)
 	}
-	switch {
-	case !options.Strict:
-		filter.Until, filter.States = q.window.end, q.states
-	case !slices.ContainsFunc(q.states, func(s core.JobState) bool { return !s.Terminal() }):
+	if !slices.ContainsFunc(q.states, func(s core.JobState) bool { return !s.Terminal() }) {
 		filter.States = q.states
 	}
-	if options.Strict && !q.window.end.IsZero() {
+	if !q.window.end.IsZero() {
 		filter.SubmittedBefore = q.window.end.Add(time.Second)
 	}
-	filter.Attempts = filter.Attempts || options.Strict // of an imported job, Slurm shows the last attempt that is selected
+	filter.Attempts = true // of an imported job, Slurm shows the last attempt that is selected
 	jobs, truncated, err := from.History(ctx, filter)
 	if err != nil {
 		return nil, err
@@ -202,8 +199,6 @@ func (q *query) matches(j *core.Job, options *acctfields.Options) bool {
 		return false
 	case slices.ContainsFunc(q.conditions, func(holds func(*core.Job) bool) bool { return !holds(j) }):
 		return false
-	case !options.Strict:
-		return !q.byState || slices.Contains(q.states, j.State)
 	case q.byState:
 		return slices.ContainsFunc(q.states, func(s core.JobState) bool { return q.window.hadState(j, s, options) })
 	case len(q.refs) > 0:

@@ -10,7 +10,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/columns"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/jobflag"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/view"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/acctfields"
@@ -38,12 +37,10 @@ func (q *query) records(
 		adapt(c, job, document)
 		records = append(records, view.Record{Job: job})
 		steps := view.StepRecords(job, o.Steps)
-		if o.Strict && job.Imported() != "" {
+		if job.Imported() != "" {
 			steps = slices.DeleteFunc(steps, func(r view.Record) bool { return !q.window.overlaps(r.Step.StartedAt, r.Step.EndedAt) })
 		}
-		// Outside strict mode a job stays one line if it has only its script, or if the lines could not be told apart.
-		expected := o.Strict || document || (len(steps) > 1 || job.Interactive) && shows(layout, "JobID", "JobIDRaw")
-		if !jobsOnly && (expected || slices.ContainsFunc(steps, q.namesStep)) {
+		if !jobsOnly {
 			records = append(records, steps...)
 		}
 	}
@@ -58,12 +55,6 @@ func (q *query) records(
 
 func shows(layout *columns.Layout[view.Record], names ...string) bool {
 	return slices.ContainsFunc(layout.Fields(), func(f *acctfields.Field) bool { return slices.Contains(names, f.Name) })
-}
-
-func (q *query) namesStep(r view.Record) bool {
-	return slices.ContainsFunc(q.refs, func(ref jobflag.StepRef) bool {
-		return ref.Step != nil && slurmcli.NamesRecord(ref, r)
-	})
 }
 
 // adapt changes a job to what Slurm's accounting records: it has no COMPLETING state, and its text output names the

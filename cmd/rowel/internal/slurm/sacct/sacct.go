@@ -102,7 +102,7 @@ func run(c *cli.Context, now time.Time) error {
 		if err != nil {
 			return err
 		}
-		options.Cluster, options.Strict = settings.Name(), settings.Strict
+		options.Cluster = settings.Name()
 		jobs, err := q.fetch(c.Context, from, options, func(text string) { command.Warn(c.App.ErrWriter, text) })
 		if c.Bool("verbose") {
 			fmt.Fprintf(c.App.ErrWriter, "%s: time window: %s\n", command.Name(c), q.window.format(now))

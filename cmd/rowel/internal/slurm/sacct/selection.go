@@ -53,7 +53,7 @@ func (s Selection) Jobs(
 	if err != nil {
 		return nil, command.AsInvalid(err)
 	}
-	o := &acctfields.Options{Now: now, Cluster: settings.Name(), Strict: settings.Strict, HasSteps: true}
+	o := &acctfields.Options{Now: now, Cluster: settings.Name(), HasSteps: true}
 	jobs, err := q.fetch(ctx, from, o, warn)
 	if err != nil {
 		return nil, err

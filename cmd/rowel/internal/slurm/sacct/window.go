@@ -29,16 +29,15 @@ func parseWindow(c *cli.Context, now time.Time) (w window, err error) {
 	return w, nil
 }
 
-// withDefaults completes the window. In strict mode --state without both times selects a single moment. The end stays
+// withDefaults completes the window. --state without both times selects a single moment. The end stays
 // open where Slurm takes the current time, so that a controller's clock may be ahead of this machine's.
-func (w window) withDefaults(options *acctfields.Options, byID, byState bool) window {
-	now, moment := options.Now, options.Strict && byState
-	if moment {
+func (w window) withDefaults(now time.Time, byID, byState bool) window {
+	if byState {
 		w.end = cmp.Or(w.end, w.start)
 	}
 	switch {
 	case !w.start.IsZero(), byID:
-	case moment:
+	case byState:
 		w.start = now
 	default:
 		w.start = time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, now.Location())

@@ -26,7 +26,7 @@ func Command() *cli.Command {
 		Usage:     "cancel or signal jobs and steps as Slurm does",
 		ArgsUsage: "[JOB[.STEP]...]",
 		Description: command.Manual(`Works like "rowel cancel", with the further options, SCANCEL_ variables and error
-texts of Slurm's scancel. In strict mode, cancelling an unknown job is not an error.`,
+texts of Slurm's scancel. Cancelling an unknown job is not an error.`,
 			`rowel scancel --me --state=PENDING`, "0 every job is cancelled or has finished",
 			"1 at least one could not be cancelled; the others are", command.ExitUsage, command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat(jobcmd.CancelFlags(), []cli.Flag{
@@ -80,13 +80,6 @@ func run(c *cli.Context) error {
 
 // explain prints Slurm's text for the unknown jobs among the failures. It clears those that Slurm does not report.
 func (r *request) explain(c *cli.Context, from *client.Client, failures []error) error {
-	if !slices.ContainsFunc(failures, func(err error) bool { return err != nil }) {
-		return nil
-	}
-	settings, err := from.SlurmSettings(c.Context)
-	if err != nil {
-		return err
-	}
 	for i, ref := range r.refs[:min(len(r.refs), len(failures))] {
 		if failures[i] == nil {
 			continue
@@ -98,7 +91,7 @@ func (r *request) explain(c *cli.Context, from *client.Client, failures []error)
 		if slices.ContainsFunc(jobs, func(j *core.Job) bool { return !j.State.Terminal() }) {
 			continue
 		}
-		harmless := c.Bool("quiet") || settings.Strict && r.Signal == 0
+		harmless := c.Bool("quiet") || r.Signal == 0
 		if !harmless || c.Bool("verbose") {
 			fmt.Fprintf(c.App.ErrWriter, "scancel: error: Kill job error on job id %s: %s\n", ref, slurmjob.InvalidID)
 		}

@@ -176,9 +176,9 @@ func (b *booking) book(name string, list []assignment) error {
 	return err
 }
 
-// checkNames refuses, in strict mode, to add a user or group that neither this machine nor the specification knows.
+// checkNames refuses to add a user or group that neither this machine nor the specification knows.
 func (b *booking) checkNames() error {
-	if !b.spec.Slurm.Strict || b.shown {
+	if b.shown {
 		return nil
 	}
 	for _, name := range (assignment{sign: "-"}).changed(slices.Clone(b.r.Users), b.before.Users) {

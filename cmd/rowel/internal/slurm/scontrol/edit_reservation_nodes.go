@@ -164,7 +164,7 @@ func (b *booking) excludes(other core.Reservation) bool {
 // obstacles says why nodes cannot be reserved for the period, or with divides why no part of them can.
 func (b *booking) obstacles(divides bool) map[string]error {
 	why := map[string]error{}
-	rechecks := b.spec.Slurm.Strict && len(b.before.Parts) > 0 // Slurm refuses an update while any other job has a part of a node
+	rechecks := len(b.before.Parts) > 0 // Slurm refuses an update while any other job has a part of a node
 	for _, j := range b.jobs {
 		if divides && !rechecks || !b.outlasts(j) {
 			continue

@@ -66,7 +66,7 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"ClusterName": v.cluster, "SLURM_VERSION": slurmfmt.Version, "ROWEL_VERSION": status.GetVersion(),
 		"BOOT_TIME":    slurmfmt.Time(status.GetStartedAt().AsTime(), v.now),
 		"MaxArraySize": core.MaxArrayElements, "MaxNodeCount": len(v.nodes), "MaxTasksPerNode": core.MaxTasksPerJob,
-		"MinJobAge":         fmt.Sprintf("%.0f sec", slurmjob.MinAge(status, spec.Slurm.Strict).Seconds()),
+		"MinJobAge":         fmt.Sprintf("%.0f sec", slurmjob.MinAge(status).Seconds()),
 		"TopologyPlugin":    topologyPlugin(spec.TopologyOf(""), status.GetPolicy().GetName()),
 		"TopologyParam":     topologyParameter(spec.TopologyOf("")),
 		"MaxJobCount":       cmp.Or(status.GetMaxQueuedJobs(), math.MaxInt32), // scripts calculate with it
@@ -75,9 +75,8 @@ func (v *inventory) settings(status *wire.StatusResponse) map[string]string {
 		"MaxBatchRequeue":   *rules.MaxFailedStarts,
 		"OverTimeLimit":     overTimeLimit(spec),
 		"PreemptExemptTime": notation.Duration(time.Duration(spec.Jobs.MinRunTime)),
-		// Older controllers do not report it: assume its default.
-		"SlurmdTimeout": fmt.Sprintf("%d sec", cmp.Or(status.GetNodeDownAfterSeconds(), 60)),
-		"GresTypes":     orNull(join(gres)), "AccountingStorageTRES": join(tres), "Licenses": orNull(spec.Licenses),
+		"SlurmdTimeout":     fmt.Sprintf("%d sec", status.GetNodeDownAfterSeconds()),
+		"GresTypes":         orNull(join(gres)), "AccountingStorageTRES": join(tres), "Licenses": orNull(spec.Licenses),
 		"AccountingStoreFlags":     "job_comment" + either(rules.StoreEnvironments, ",job_env", "") + either(rules.StoreScripts, ",job_script", ""),
 		"AccountingStorageEnforce": either(len(spec.Users) > 0 && !spec.Slurm.OptionalAssociations, "associations,limits,qos", "none"),
 		"PrivateData":              either(spec.Rights.OthersJobs != "", "jobs", "none"),

@@ -24,7 +24,7 @@ type grouping uint8
 
 const (
 	equal    grouping = iota // no
-	sized                    // in strict mode without --exact: the line has the minimum and "+"
+	sized                    // without --exact: the line has the minimum and "+"
 	sampled                  // without --exact: the line has the range
 	combined                 // yes: the line has the sum or the list
 )

@@ -122,7 +122,7 @@ func (r *request) lines(c *cli.Context, s *site) []*Line {
 		}
 	}
 	if !c.Bool("Node") {
-		lines = merge(lines, r.keyFields(c.Bool("exact"), s.spec.Slurm.Strict && !slurmcli.WantsDocument(c)))
+		lines = merge(lines, r.keyFields(c.Bool("exact"), !slurmcli.WantsDocument(c)))
 	}
 	slices.SortStableFunc(lines, r.order)
 	return lines
@@ -142,19 +142,19 @@ func (r *request) selection(c *cli.Context, s *site) func(*node) bool {
 			return false
 		}
 		return len(r.states) == 0 ||
-			slices.ContainsFunc(r.states, func(holds stateTest) bool { return holds(n.state, s.spec.Slurm.Strict) })
+			slices.ContainsFunc(r.states, func(holds stateTest) bool { return holds(n.state) })
 	}
 }
 
 // keyFields returns the displayed fields in which the nodes of a line must be equal.
-func (r *request) keyFields(exact, strict bool) []*Field {
+func (r *request) keyFields(exact, mergesSizes bool) []*Field {
 	groupings := map[string]grouping{}
 	for _, d := range r.values.definitions() {
 		groupings[d.name] = d.grouping
 	}
 	return slices.DeleteFunc(slices.Clone(r.shown), func(f *Field) bool {
 		g := groupings[f.Name]
-		return g == combined || !exact && (g == sampled || g == sized && strict)
+		return g == combined || !exact && (g == sampled || (g == sized && mergesSizes))
 	})
 }
 

@@ -142,15 +142,12 @@ func (s state) complete() []string {
 type selector struct {
 	names            string // the long one first
 	include, require state
-
-	// Outside strict mode it matches only the nodes that are shown in this state, so it rejects those with exclude.
-	exclude state
 }
 
 var selectors = [...]selector{
-	{names: "allocated alloc", include: allocated | mixed, exclude: mixed | drain},
-	{names: "mixed mix", include: mixed, exclude: drain},
-	{names: "idle", include: idle, exclude: drain},
+	{names: "allocated alloc", include: allocated | mixed},
+	{names: "mixed mix", include: mixed},
+	{names: "idle", include: idle},
 	{names: "down", include: down},
 	{names: "drain", include: drain},
 	{names: "drained", include: idle | down, require: drain},
@@ -182,7 +179,7 @@ func stateNames() []string {
 }
 
 // stateTest reports whether a state matches one item of --states.
-type stateTest func(s state, strict bool) bool
+type stateTest func(s state) bool
 
 // parseStateTest parses states that are joined by "&" or "+", each negated by a leading "~".
 func parseStateTest(text string) (stateTest, error) {
@@ -198,14 +195,11 @@ func parseStateTest(text string) (stateTest, error) {
 		} else if !slices.Contains(strings.Fields(unusedStates), word) {
 			return nil, fmt.Errorf("%.80q; sinfo --helpstate lists the states", text)
 		}
-		if strings.ContainsAny(text, "&+") {
-			by.exclude = 0 // "idle&drain" asks for the base state
-		}
-		tests = append(tests, func(s state, strict bool) bool {
-			return negated != (s.has(by.include) && s&by.require == by.require && (strict || !s.has(by.exclude)))
+		tests = append(tests, func(s state) bool {
+			return negated != (s.has(by.include) && s&by.require == by.require)
 		})
 	}
-	return func(s state, strict bool) bool {
-		return !slices.ContainsFunc(tests, func(holds stateTest) bool { return !holds(s, strict) })
+	return func(s state) bool {
+		return !slices.ContainsFunc(tests, func(holds stateTest) bool { return !holds(s) })
 	}, nil
 }

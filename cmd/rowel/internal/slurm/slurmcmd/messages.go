@@ -21,9 +21,9 @@ var jobCommands = map[string]struct{ native, refused string }{
 	"salloc": {"alloc", "Job submit/allocate failed"},
 }
 
-// strictText returns an error in Slurm's form: Rowel's explanation with Slurm's prefix, and then the line that Slurm
+// slurmText returns an error in Slurm's form: Rowel's explanation with Slurm's prefix, and then the line that Slurm
 // ends with, which tools match.
-func strictText(words []string, f *command.Failure) string {
+func slurmText(words []string, f *command.Failure) string {
 	name := words[0]
 	if name == "scontrol" {
 		text := withPrefix(f.Text, name, "")

@@ -27,7 +27,7 @@ func TestRefusalsHaveSlurmsNames(t *testing.T) {
 	} {
 		f := &command.Failure{Err: slurmcli.SubmissionError{Err: errors.New(text)}, Text: "rowel: " + text + "\n"}
 		want = "sbatch: error: " + text + "\nsbatch: error: Batch job submission failed: " + want
-		if got := strictText([]string{"sbatch"}, f); !strings.HasPrefix(got, want) {
+		if got := slurmText([]string{"sbatch"}, f); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -48,7 +48,7 @@ func TestOutagesBeginWithSlurmsLine(t *testing.T) {
 		{"scontrol show node", late, ""},
 	} {
 		f := &command.Failure{Err: c.err, Code: core.ExitUnavailable}
-		if StrictFailure(strings.Fields(c.line), f); f.Text != c.want {
+		if TranslateFailure(strings.Fields(c.line), f); f.Text != c.want {
 			t.Errorf("%s: got %q, want %q", c.line, f.Text, c.want)
 		}
 	}

@@ -34,8 +34,8 @@ func Command() *cli.Command {
 		Usage:    "list the priority factors of pending jobs, as Slurm does",
 		Description: command.Manual(`Lists pending jobs by ID, with each weighted factor's part of their priority.
 SITE is the base priority, or the one that an operator set, plus the share of the site's rule or policy.
-In strict mode, priorities are shown without the base,
-and jobs that are held or wait for a dependency or a begin time are omitted, unless the cluster was strict in release 0.3.0.`,
+Priorities are shown without the base,
+and jobs that are held or wait for a dependency or a begin time are omitted.`,
 			`rowel sprio -l -u alice
 			rowel sprio -h -j 7 -o "%i %Y %F"`,
 			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
@@ -80,10 +80,8 @@ func run(c *cli.Context, from *client.Client, name string, ids jobflag.IDs) erro
 		return err
 	}
 	jobflag.WarnOfOrder(c, report.UnknownOrder)
-	jobs, weights := ids.SelectPriorities(report.Jobs), report.Weights
-	if report.AsInSlurm {
-		jobs, weights.Base = asInSlurm(jobs, time.Now()), 1
-	}
+	jobs, weights := asInSlurm(ids.SelectPriorities(report.Jobs), time.Now()), report.Weights
+	weights.Base = 1
 	fields := Fields(weights, name)
 	layout, err := columns.ParseLetters(fields,
 		cmp.Or(c.String("format"), os.Getenv("SPRIO_FORMAT"), defaultFormat(c, weights)))

@@ -167,14 +167,10 @@ func listedNodes(c *cli.Context) ([]string, error) {
 	return nodes, nil
 }
 
-// checkNodesExist refuses an unknown node in --nodelist, in strict mode.
+// checkNodesExist refuses an unknown node in --nodelist.
 func checkNodesExist(c *cli.Context, from *client.Client) error {
 	if !c.IsSet("nodelist") {
 		return nil
-	}
-	settings, err := from.SlurmSettings(c.Context)
-	if err != nil || !settings.Strict {
-		return err
 	}
 	nodes, err := from.Nodes(c.Context, false)
 	if err != nil {

@@ -30,7 +30,6 @@ type Options struct {
 	Now     time.Time
 	Units   slurmfmt.Units
 	Cluster string
-	Strict  bool      // a job's line leaves out the values that Slurm has only for steps
 	Running bool      // for sstat, which prints disk I/O in bytes
 	Since   time.Time // Eligible is not earlier
 

@@ -126,7 +126,6 @@ func (o *Options) resources() []definition {
 		{name: "ReqNodes", width: 8, kind: number, job: func(j job) string { return view.Decimal(j.Spec.Nodes) }, step: nodes},
 		{
 			name: "NTasks", width: 8, kind: number,
-			job:  o.unlessStrict(func(j job) string { return view.Decimal(j.Spec.Tasks) }),
 			step: func(r step) string { return view.Decimal(r.Step.Tasks) },
 		},
 		{name: "NodeList", width: 15, kind: word, job: NodeList, step: func(r step) string { return r.Step.Nodes }},
@@ -137,16 +136,6 @@ func (o *Options) resources() []definition {
 			job:  func(j job) string { return slurmfmt.Allocated(j).Sorted(o.Units) },
 			step: func(r step) string { return slurmfmt.StepTRES(r.Step).Sorted(o.Units) },
 		},
-	}
-}
-
-// unlessStrict returns a job's value for a field that Slurm fills only for steps.
-func (o *Options) unlessStrict(value func(job) string) func(job) string {
-	return func(j job) string {
-		if o.Strict {
-			return ""
-		}
-		return value(j)
 	}
 }
 

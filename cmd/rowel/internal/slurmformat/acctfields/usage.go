@@ -20,18 +20,12 @@ func (o *Options) usage() []definition {
 			step: ofStep,
 		}
 	}
-	jobRSS := func(j job) string {
-		if j.Usage.MaxRSS == 0 {
-			return ""
-		}
-		return o.size(j.Usage.MaxRSS)
-	}
 	return []definition{
 		duration("UserCPU", cpuTime, func(r view.Record) time.Duration { return Usage(r).UserTime }),
 		duration("SystemCPU", cpuTime, func(r view.Record) time.Duration { return Usage(r).SystemTime }),
 		duration("TotalCPU", cpuTime, func(r view.Record) time.Duration { return Usage(r).CPUTime() }),
 		{
-			name: "MaxRSS", width: 10, kind: word, job: o.unlessStrict(jobRSS),
+			name: "MaxRSS", width: 10, kind: word,
 			step: func(r step) string { return o.measure(r.Step.Usage, "MaxRSS") },
 		},
 		energy("ConsumedEnergy", 14, func(joules uint64) string { return o.withUnit(float64(joules), inBytes, 1000) }),

@@ -2,7 +2,7 @@ package slurmcli
 
 import "github.com/rowelhq/rowel/core"
 
-// SubmissionError marks the refusal of a new job, to which strict mode adds Slurm's text.
+// SubmissionError marks the refusal of a new job, to which Slurm's commands add Slurm's text.
 type SubmissionError struct {
 	Err      error
 	TestOnly bool
@@ -13,7 +13,7 @@ func (e SubmissionError) Error() string { return e.Err.Error() }
 // Unwrap returns Err.
 func (e SubmissionError) Unwrap() error { return e.Err }
 
-// AllocationError marks the error of a step whose job does not run, to which strict mode adds Slurm's text.
+// AllocationError marks the error of a step whose job does not run, to which Slurm's commands add Slurm's text.
 type AllocationError struct {
 	Err    error
 	Job    string    // as the user gave it

@@ -1,7 +1,6 @@
 package slurmjob
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -17,11 +16,10 @@ const (
 	slurmMinAge      = 5 * time.Minute
 )
 
-// MinAge returns Slurm's MinJobAge. It is jobs.retention, whose default gives way to Slurm's in strict mode.
-func MinAge(status *wire.StatusResponse, strict bool) time.Duration {
-	// Older controllers do not report it.
-	retention := cmp.Or(time.Duration(status.GetJobRetentionSeconds())*time.Second, defaultRetention)
-	if strict && retention == defaultRetention {
+// MinAge returns Slurm's MinJobAge. It is jobs.retention, whose default gives way to Slurm's.
+func MinAge(status *wire.StatusResponse) time.Duration {
+	retention := time.Duration(status.GetJobRetentionSeconds()) * time.Second
+	if retention == defaultRetention {
 		return slurmMinAge
 	}
 	return retention
@@ -29,15 +27,11 @@ func MinAge(status *wire.StatusResponse, strict bool) time.Duration {
 
 // Expired reports whether a job, or all of an array, has been finished for MinAge, although the controllers still have it.
 func Expired(ctx context.Context, from *client.Client, id core.JobID, now time.Time) (bool, error) {
-	settings, err := from.SlurmSettings(ctx)
-	if err != nil || !settings.Strict {
-		return false, err
-	}
 	jobs, _, err := from.Job(ctx, core.JobRef{ID: id}, false)
 	isRecent := func(j *core.Job) bool { return !j.State.Terminal() || now.Sub(j.EndedAt) < slurmMinAge }
 	if err != nil || slices.ContainsFunc(jobs, isRecent) {
 		return false, err
 	}
 	status, err := from.Status(ctx)
-	return err == nil && MinAge(status, true) == slurmMinAge, err
+	return err == nil && MinAge(status) == slurmMinAge, err
 }

@@ -145,6 +145,7 @@ func applyPlan(ctx context.Context, run *move.Run, plan Plan) error {
 		if err != nil {
 			return err
 		}
+		next.Slurm.Strict = ours.Slurm.Strict // a leader of 0.7.0 still has the key
 		changes := spectree.Compare(ours, next)
 		if len(changes) == 0 {
 			return nil

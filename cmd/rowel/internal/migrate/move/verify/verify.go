@@ -63,7 +63,7 @@ func decisive(spec *core.ClusterSpec) *core.ClusterSpec {
 		Partitions: slices.Clone(spec.Partitions), QOS: spec.QOS, Accounts: spec.Accounts, Users: spec.Users,
 		Licenses: spec.Licenses, Priority: spec.Priority, Jobs: spec.Jobs, FallbackQOS: spec.FallbackQOS,
 	}
-	part.Slurm.Strict, part.Slurm.OptionalAssociations = spec.Slurm.Strict, spec.Slurm.OptionalAssociations
+	part.Slurm.OptionalAssociations = spec.Slurm.OptionalAssociations
 	for i := range part.Partitions {
 		p := &part.Partitions[i]
 		p.Nodes, p.Select, p.Plugins = "", "", nil
