@@ -19,7 +19,7 @@ func TestCommandsManualIsMadeOfHelp(t *testing.T) {
 }
 
 var (
-	connectionOptions = regexp.MustCompile(` +--address LIST .*\n +--patience TIME .*\n`)
+	connectionOptions = regexp.MustCompile(` +--address LIST .*\n +--retry-timeout TIME .*\n`)
 	emptySection      = regexp.MustCompile(`\n(EXIT STATUS|OPTIONS)\n(\n|$)`)
 )
 

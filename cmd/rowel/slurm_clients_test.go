@@ -32,7 +32,7 @@ func TestReplayBatchspawner(t *testing.T) {
 	}
 	// With any other first line, the spawner takes an outage for the end of its job.
 	const outage = "slurm_load_jobs error: Unable to contact slurm controller"
-	if got := rowel.Run(t, "squeue", "--address", clitest.RefusingAddress(t), "--patience=1ms", "-j",
+	if got := rowel.Run(t, "squeue", "--address", clitest.RefusingAddress(t), "--retry-timeout=1ms", "-j",
 		"7"); !strings.HasPrefix(got.Stderr, outage) {
 		t.Errorf("without a controller: %+v", got)
 	}

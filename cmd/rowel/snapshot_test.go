@@ -80,7 +80,7 @@ func TestSnapshotSaveThatFailsLeavesTheOldFile(t *testing.T) {
 	dir := t.TempDir()
 	path := clitest.WriteFile(t, filepath.Join(dir, "state.snap"), "yesterday's")
 	address := clitest.RefusingAddress(t)
-	rowel.Run(t, "snapshot", "save", path, "--address", address, "--patience", "100ms").Fails(t, core.ExitUnavailable, address)
+	rowel.Run(t, "snapshot", "save", path, "--address", address, "--retry-timeout", "100ms").Fails(t, core.ExitUnavailable, address)
 	if kept, err := os.ReadFile(path); err != nil || string(kept) != "yesterday's" {
 		t.Errorf("the file has %q, %v", kept, err)
 	}

@@ -34,8 +34,8 @@ func goSDK() (map[string][]byte, error) {
 	return files, err
 }
 
-// UpdateSDK replaces the copy of the SDK in a plugin's directory with the one in this binary. It also converts the
-// layout of release 0.1.0, which kept the copy in vendor. It returns a command that the author still has to run, or "".
+// UpdateSDK replaces the copy of the SDK in a plugin's directory with the one in this binary. It returns a
+// command that the author still has to run, or "".
 func UpdateSDK(dir string) (next string, err error) {
 	if isRust(dir) {
 		return "", updateRustSDK(dir)
@@ -59,7 +59,10 @@ func UpdateSDK(dir string) (next string, err error) {
 	if err := renameio.WriteFile(path, goMod, 0o666); err != nil {
 		return "", core.Errorf(core.Invalid, "update the SDK: %w", err)
 	}
-	return removeVendoredSDK(filepath.Join(dir, "vendor")), nil
+	if _, err := os.Stat(filepath.Join(dir, "vendor")); err == nil {
+		return "go mod vendor", nil
+	}
+	return "", nil
 }
 
 // pointAtCopy returns a go.mod with the replace directive for sdkDir. It refuses a module that gets the SDK elsewhere.
@@ -123,19 +126,4 @@ func replaceDir(dir string, files map[string][]byte) error {
 		return err
 	}
 	return os.Rename(filepath.Join(work, "new"), dir)
-}
-
-// removeVendoredSDK removes a vendor directory that holds only the SDK. Any other has to be regenerated.
-func removeVendoredSDK(vendor string) (next string) {
-	onlySDK := true
-	err := fs.WalkDir(os.DirFS(vendor), ".", func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && !entry.IsDir() && name != "modules.txt" && !strings.HasPrefix(name, sdkModule+"/") {
-			onlySDK = false
-		}
-		return err
-	})
-	if errors.Is(err, fs.ErrNotExist) || err == nil && onlySDK && os.RemoveAll(vendor) == nil {
-		return ""
-	}
-	return "go mod vendor"
 }

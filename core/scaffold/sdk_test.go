@@ -40,21 +40,6 @@ func TestPluginTakesADependencyAndKeepsItOverAnUpdate(t *testing.T) {
 	offline(t, dir, "list", "-deps", ".")
 }
 
-func TestUpdateConvertsAVendoredSDK(t *testing.T) {
-	dir := t.TempDir()
-	writeTree(t, dir, map[string]string{
-		"go.mod":             "module example.org/old\n\ngo 1.26.0\n\nrequire " + sdkModule + " v0.0.0\n",
-		"main.go":            "package main\nimport _ \"" + sdkModule + "/sdk/synthetic\"\n",
-		"vendor/modules.txt": "# " + sdkModule + " v0.0.0\n", "vendor/" + sdkModule + "/sdk/doc.go": "package sdk\n",
-	})
-	for range 2 {
-		if next, err := UpdateSDK(dir); next != "" || err != nil {
-			t.Fatalf("got %q, %v", next, err)
-		}
-		offline(t, dir, "list", "-deps", ".")
-	}
-}
-
 func TestUpdateRaisesOnlyAnOlderVersionOfGo(t *testing.T) {
 	const needed = "go " + goVersion + "\n"
 	for before, want := range map[string]string{

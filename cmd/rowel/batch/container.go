@@ -99,9 +99,9 @@ func isContainerOption(name string) bool {
 	return strings.HasPrefix(strings.TrimPrefix(name, "no-"), "container-")
 }
 
-// guardContainer completes the container options among the variables of a job or step, and returns any warning.
-func (r *Request) guardContainer(variables map[string]string) (notes []string) {
-	asked := containerenv.Guard(variables).Asked()
+// completeContainer completes the container options among the variables of a job or step, and returns any warning.
+func (r *Request) completeContainer(variables map[string]string) (notes []string) {
+	asked := containerenv.Clean(variables).Asked()
 	if at := slices.IndexFunc(r.given, isContainerOption); !asked && at >= 0 {
 		notes = append(notes, "warning: --"+r.given[at]+" has no effect without --container-image or --container-name")
 	}

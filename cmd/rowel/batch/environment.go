@@ -79,7 +79,7 @@ func (r *Request) environment(by Submitter) (variables, notes []string, err erro
 	}
 	r.passLimits(chosen, by.Limits)
 	maps.Copy(chosen, r.contained)
-	notes = r.guardContainer(chosen)
+	notes = r.completeContainer(chosen)
 	for name, value := range chosen {
 		if !utf8.ValidString(name) || !utf8.ValidString(value) {
 			notes = append(notes, fmt.Sprintf("environment variable %q is not valid UTF-8: the job runs without it", name))

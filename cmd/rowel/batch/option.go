@@ -3,13 +3,10 @@
 package batch
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"unicode/utf8"
-
-	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/abbrev"
 )
 
 // Option is one of sbatch's or srun's options. It means the same wherever it is given.
@@ -111,7 +108,6 @@ func find(options []Option, word string) (o *Option, value string, hasValue bool
 		return nil, "", false, fmt.Errorf("unknown option %.80q: remove it", "-"+letter)
 	}
 	name, value, hasValue := strings.Cut(long, "=")
-	name = cmp.Or(abbrev.Option(abbrev.Directive, name), name)
 	names := make([]string, len(options))
 	for i := range options {
 		names[i] = options[i].Name

@@ -45,7 +45,7 @@ func (site Site) Expand(words []string, unknown error) ([]string, error) {
 
 // CheckSiteOptions refuses a name that a reader could take for one of Rowel's options, or for its abbreviation.
 func CheckSiteOptions(options []core.SiteOption) error {
-	names := []string{"address", "help", "json", "patience", "retry-timeout", "usage", "version"}
+	names := []string{"address", "help", "json", "retry-timeout", "usage", "version"}
 	for _, o := range sharedOptions() {
 		names = append(names, o.Name, o.Alias)
 	}

@@ -3,7 +3,6 @@
 package containerenv
 
 import (
-	"maps"
 	"strings"
 
 	"github.com/rowelhq/rowel/core/internal/lazymap"
@@ -32,7 +31,7 @@ const (
 	prefix      = "ROWEL_CONTAINER_"
 	pyxisPrefix = "PYXIS_CONTAINER_"
 
-	// tooNew stands for an image or a mount. An agent that knows only the first six options refuses it with these words.
+	// tooNew stands for an image or a mount in the environments that commands up to 0.7.0 have submitted.
 	tooNew = "container options that require a newer Rowel agent"
 )
 
@@ -100,32 +99,14 @@ func optionsOf(variables map[string]string) Options {
 // Asked reports whether the options ask for a container.
 func (o Options) Asked() bool { return o[Image] != "" || o[Name] != "" }
 
-// Guard changes the variables of a submission or step so that an agent that does not know one of their options fails
-// instead of ignoring it. It returns the options.
-func Guard(variables map[string]string) Options {
+// Clean removes from the variables of a submission or step what it must not inherit from a job. It returns the options.
+func Clean(variables map[string]string) Options {
 	unguard(variables)
 	delete(variables, Inside)
-	o := optionsOf(variables)
-	older := maps.Clone(o)
-	maps.DeleteFunc(older, func(name, value string) bool {
-		switch name {
-		case Name, Save, Unshare, Writable:
-			return true
-		case Entrypoint:
-			return value == "1"
-		}
-		return name != EntrypointLog && value != "0" && variables[name] != value
-	})
-	switch {
-	case !o.Asked() || len(older) == len(o):
-	case variables[Image] == "":
-		variables[Image] = tooNew
-	default:
-		variables[Mounts] = strings.TrimSuffix(tooNew+","+variables[Mounts], ",")
-	}
-	return o
+	return optionsOf(variables)
 }
 
+// unguard removes tooNew, and the variables that are then empty.
 func unguard(variables map[string]string) {
 	for _, name := range [...]string{Image, Mounts} {
 		if strings.Contains(variables[name], tooNew) { // a script or a task prolog may have added mounts around it

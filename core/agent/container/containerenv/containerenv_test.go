@@ -15,34 +15,16 @@ func variablesOf(text string) map[string]string {
 	return variables
 }
 
-// An agent of 0.3.0 reads only Image, Mounts, Workdir, Keep, Home and Root.
-func TestGuardStopsAnOlderAgentOnlyIfItWouldIgnoreAnOption(t *testing.T) {
-	for text, guarded := range map[string]bool{
-		"":                    false,
-		"R_WRITABLE=1":        false,
-		"R_IMAGE=/i R_HOME=0": false,
-		"R_IMAGE=/i R_MOUNTS=/a R_ROOT=1 R_ENTRYPOINT=0 P_IMAGE=/other": false,
-		"R_NAME=n":                            true,
-		"P_IMAGE=/i":                          true,
-		"R_IMAGE=/i P_WORKDIR=/w":             true,
-		"R_IMAGE=/i P_READONLY=yes":           true,
-		"R_IMAGE=/i R_MOUNTS=/a R_SAVE=/s":    true,
-		"R_IMAGE=/i R_MOUNTS=/a R_UNSHARE=ip": true,
-		"R_IMAGE=/i R_ENTRYPOINT=1":           true,
+func TestReadRemovesTheGuardOfStoredEnvironments(t *testing.T) {
+	for _, test := range []struct {
+		environment []string
+		want        Options
+	}{
+		{[]string{Image + "=" + tooNew, Name + "=n"}, Options{Name: "n"}},
+		{[]string{Image + "=/i", Mounts + "=" + tooNew + ",/a"}, Options{Image: "/i", Mounts: "/a"}},
 	} {
-		variables := variablesOf(text)
-		want := optionsOf(variables)
-		Guard(variables)
-		Guard(variables) // as srun does in a job
-		var environment []string
-		for name, value := range variables {
-			environment = append(environment, name+"="+value)
-		}
-		if n := strings.Count(variables[Image]+variables[Mounts], tooNew); n > 1 || guarded != (n == 1) {
-			t.Errorf("%s: variables %q, want guarded: %v", text, variables, guarded)
-		}
-		if got := Read(environment); !maps.Equal(got, want) {
-			t.Errorf("%s: options %q, want %q", text, got, want)
+		if got := Read(test.environment); !maps.Equal(got, test.want) {
+			t.Errorf("%q: options %q, want %q", test.environment, got, test.want)
 		}
 	}
 }

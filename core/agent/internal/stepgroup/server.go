@@ -28,9 +28,8 @@ type Server struct {
 	closed   bool
 	room     int // cgroups that may still be created
 	running  map[cgroupfs.Step]bool
-	ended    []cgroupfs.Step // that still have processes
-	oomKills uint64          // in those that were removed
-	repeats  int             // of step IDs
+	oomKills uint64 // in those that were removed
+	repeats  int    // of step IDs
 }
 
 // Serve answers the processes of a job's user until Close is called.
@@ -120,9 +119,6 @@ func (s *Server) create(r request) (step cgroupfs.Step, err error) {
 		return step, net.ErrClosed
 	}
 	tasks := int(r.tasks)
-	if size(tasks) > s.room {
-		s.ended = slices.DeleteFunc(s.ended, s.remove)
-	}
 	if size(tasks) > s.room {
 		return step, errors.New("too many cgroups")
 	}

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -9,7 +8,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/rowelhq/rowel/cmd/rowel/batch"
-	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/abbrev"
 )
 
 // Line is a command line parsed by the rules of getopt_long: options may follow arguments and be written as "-n4",
@@ -181,10 +179,10 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 	return rest, nil
 }
 
-// findByPrefix returns the flag that name selected in a release, or else the one with that name, or else the one whose
-// long name starts with it, or nil. An ambiguous prefix is an error.
+// findByPrefix returns the flag with that name, or else the one whose long name starts with it, or nil.
+// An ambiguous prefix is an error.
 func (l *Line) findByPrefix(flags []cli.Flag, name string) (cli.Flag, error) {
-	if flag := cmp.Or(findFlag(flags, abbrev.Option(l.flagOwner(), name)), findFlag(flags, name)); flag != nil {
+	if flag := findFlag(flags, name); flag != nil {
 		return flag, nil
 	}
 	var names []string
@@ -225,15 +223,6 @@ func (l *Line) name() string {
 		name += " " + c.Name
 	}
 	return name
-}
-
-// flagOwner returns the name of the command whose flags are being parsed. Before the last word of a command, they are
-// the program's.
-func (l *Line) flagOwner() string {
-	if len(l.Path) > 0 && l.Path[len(l.Path)-1].Subcommands != nil {
-		return "rowel"
-	}
-	return l.name()
 }
 
 // errorPrefix returns the prefix of error messages, such as "node drain: ", or "" without a command.

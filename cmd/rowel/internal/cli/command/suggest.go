@@ -18,8 +18,14 @@ func unknownCommand(l *Line, commands []*cli.Command, word string) error {
 		hint, l.name())
 }
 
+// renamedOptions has the present names of the options that an earlier manual shows.
+var renamedOptions = map[string]string{"--patience": "retry-timeout", "--gate": "rule"}
+
 func unknownOption(l *Line, flags []cli.Flag, word string) error {
 	name, _, _ := strings.Cut(word, "=")
+	if now, renamed := renamedOptions[name]; renamed && findFlag(flags, now) != nil {
+		return UsageErrorf("%sunknown option %q: it is now --%s", l.errorPrefix(), name, now)
+	}
 	var names []string
 	for _, f := range flags {
 		for _, n := range f.Names() {

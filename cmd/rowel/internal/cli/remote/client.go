@@ -19,14 +19,13 @@ func AddressFlag() cli.Flag {
 	}
 }
 
-// PatienceFlag returns the --patience flag, which sets the retry timeout.
-func PatienceFlag() cli.Flag {
+// RetryTimeoutFlag returns the --retry-timeout flag.
+func RetryTimeoutFlag() cli.Flag {
 	return &cli.DurationFlag{
-		Name:    "patience",
-		Aliases: []string{"retry-timeout"},
-		Value:   api.DefaultRetryTimeout,
+		Name:  "retry-timeout",
+		Value: api.DefaultRetryTimeout,
 		Usage: "`TIME` how long to retry while no controller can serve the request " +
-			"(default: 15s, or 3s if none accepts a connection); also --retry-timeout",
+			"(default: 15s, or 3s if none accepts a connection)",
 	}
 }
 
@@ -39,11 +38,13 @@ func StaleFlag() cli.Flag {
 }
 
 // GlobalFlags returns the flags that may precede a command's name.
-func GlobalFlags() []cli.Flag { return []cli.Flag{AddressFlag(), PatienceFlag(), command.JSONFlag()} }
+func GlobalFlags() []cli.Flag {
+	return []cli.Flag{AddressFlag(), RetryTimeoutFlag(), command.JSONFlag()}
+}
 
-// Flags returns a command's own flags followed by --address and --patience.
+// Flags returns a command's own flags followed by --address and --retry-timeout.
 func Flags(own ...cli.Flag) []cli.Flag {
-	return append(own, AddressFlag(), PatienceFlag())
+	return append(own, AddressFlag(), RetryTimeoutFlag())
 }
 
 // Do calls use with a client for the command's controllers and closes the client afterwards.
@@ -66,9 +67,9 @@ func Action(run func(*cli.Context, *api.Client) error) cli.ActionFunc {
 // NewClient returns a client with the saved login's credentials. The addresses come from --address, ROWEL_ADDR, the
 // login or a local socket, in that order. The caller must close it.
 func NewClient(c *cli.Context) (*api.Client, error) {
-	patience := c.Duration("patience")
-	if patience <= 0 && c.IsSet("patience") {
-		return nil, command.UsageErrorf("--patience (--retry-timeout) must be positive, such as 15s")
+	timeout := c.Duration("retry-timeout")
+	if timeout <= 0 && c.IsSet("retry-timeout") {
+		return nil, command.UsageErrorf("--retry-timeout must be positive, such as 15s")
 	}
 	login, err := loadLogin()
 	if err != nil {
@@ -80,8 +81,8 @@ func NewClient(c *cli.Context) (*api.Client, error) {
 			return nil, err
 		}
 	}
-	if c.IsSet("patience") {
-		options = append(options, api.WithRetryTimeout(patience))
+	if c.IsSet("retry-timeout") {
+		options = append(options, api.WithRetryTimeout(timeout))
 	}
 	if c.IsSet("address") {
 		client, err := api.New(command.SplitList(c.String("address")), options...)

@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -11,14 +10,8 @@ import (
 	"github.com/rowelhq/rowel/core/api/client"
 )
 
-// WarnOfToken warns if a new token can do more or less than its creator expects. asked is the right to act for others.
-func WarnOfToken(ctx context.Context, w io.Writer, from *client.Client, asked string, made core.Token) {
-	// Older controllers do not say for whom a token acts.
-	if made.ActsFor != cmp.Or(asked, core.ActsForSelf) && (made.ActsFor != "" || made.Name == "root") {
-		if settings, _ := from.SlurmSettings(ctx); !settings.ImpliesActsFor() {
-			command.Warn(w, "warning: this token can act as "+made.Name+" and for other users, because the cluster is below feature level 7: replace it after the upgrade")
-		}
-	}
+// WarnOfToken warns if a new token can do less than its creator expects.
+func WarnOfToken(ctx context.Context, w io.Writer, from *client.Client, made core.Token) {
 	expected, err := core.ParseRole(made.Most)
 	if err != nil && made.Name != "root" {
 		return

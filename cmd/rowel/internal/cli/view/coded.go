@@ -8,7 +8,7 @@ type Coded struct {
 	Arguments []string  `json:"arguments"` // the names and values in the sentence
 }
 
-// CodedOf returns the code of a message, or nil if there is no message. Older controllers send only the text.
+// CodedOf returns the code of a message, or nil if there is no message. Messages that early releases stored have only the text.
 func CodedOf(m core.Message, text string) *Coded {
 	if m == (core.Message{}) {
 		m = core.Text(text)

@@ -57,7 +57,7 @@ func (l *List) Shuffled() []string {
 // Members returns the addresses that the cluster has named since the start. The caller must not change them.
 func (l *List) Members() []string { return *l.members.Load() }
 
-// Learn stores the present members. An older controller names none.
+// Learn stores the present members. An empty list changes nothing.
 func (l *List) Learn(members []string) {
 	if len(members) > 0 {
 		l.members.Store(new(slices.Sorted(slices.Values(members))))

@@ -40,7 +40,7 @@ line. No login is needed on a controller's own machine.`,
 			},
 			&cli.StringFlag{Name: "cert", Usage: "`FILE` your client certificate, for mutual TLS (default: use a token)"},
 			&cli.StringFlag{Name: "key", Usage: "`FILE` private key of the client certificate (default: none)"},
-			remote.PatienceFlag(),
+			remote.RetryTimeoutFlag(),
 		},
 		Before: command.Args(1, 1),
 		Action: runLogin,
@@ -56,7 +56,7 @@ func runLogin(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	client, err := api.New(l.Addresses, append(slices.Clip(options), api.WithRetryTimeout(c.Duration("patience")))...)
+	client, err := api.New(l.Addresses, append(slices.Clip(options), api.WithRetryTimeout(c.Duration("retry-timeout")))...)
 	if err != nil {
 		return command.UsageErrorf("login: %w", err)
 	}

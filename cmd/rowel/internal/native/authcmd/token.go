@@ -112,7 +112,7 @@ func CreateToken(c *cli.Context, wanted api.TokenRequest) error {
 		if err != nil {
 			return err
 		}
-		remote.WarnOfToken(c.Context, c.App.ErrWriter, client, wanted.ActsFor, token)
+		remote.WarnOfToken(c.Context, c.App.ErrWriter, client, token)
 		if c.Bool("json") {
 			return view.WriteJSON(c.App.Writer, tokenCreateOutput{toTokenOutput(token), secret})
 		}

@@ -76,16 +76,6 @@ func setPartitionState(c *cli.Context, client *api.Client) error {
 		return nil
 	}
 	_, err := client.EditSpec(c.Context, api.SpecFilter{OnlyUsers: true, OnlyAccounts: true}, change)
-	if kind := core.KindOf(err); err == nil || kind == core.Denied || kind == core.Unavailable {
-		return err
-	}
-	spec, seen, err := client.Spec(c.Context) // below feature level 5, only the whole can be replaced
-	if err == nil {
-		err = change(spec)
-	}
-	if err == nil {
-		_, err = client.ReplaceSpec(c.Context, spec, seen, false)
-	}
 	return err
 }
 

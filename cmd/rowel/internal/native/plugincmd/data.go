@@ -103,7 +103,7 @@ func putFeed(c *cli.Context) error {
 			return err
 		}
 		if strings.HasPrefix(name, "topology") {
-			inUse, _ := client.Topologies(c.Context, false) // an older controller has no warnings
+			inUse, _ := client.Topologies(c.Context, false) // the feed is stored, so that must be printed
 			for _, warning := range inUse.Warnings {
 				fmt.Fprintln(c.App.ErrWriter, "warning: "+warning)
 			}

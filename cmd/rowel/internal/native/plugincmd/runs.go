@@ -179,7 +179,7 @@ func writeRunsJSON(w io.Writer, runs []core.Run, withInput bool) error {
 
 // warnOfSkippedRuns tells what the deactivation of an automation has left undone.
 func warnOfSkippedRuns(c *cli.Context, from *client.Client, name string) {
-	runs, _ := from.Runs(c.Context, client.RunFilter{Automation: name}) // an older controller keeps none
+	runs, _ := from.Runs(c.Context, client.RunFilter{Automation: name}) // the deactivation has succeeded
 	runs = slices.DeleteFunc(runs, func(run core.Run) bool { return run.State != core.RunSkipped || run.Power != "" })
 	if len(runs) > 0 {
 		command.WarnAll(c.App.ErrWriter, []string{fmt.Sprintf(

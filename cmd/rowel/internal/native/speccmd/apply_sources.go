@@ -59,8 +59,6 @@ func (p *pluginPlan) fetch(c *cli.Context, client *api.Client, use *core.PluginU
 	}
 	found, err := client.InspectPlugin(c.Context, artifact.Module, artifact.Signature)
 	switch {
-	case core.CodeOf(err) == "module_checksum_mismatch": // how a controller of an earlier release refuses
-		return core.Errorf(core.Conflict, "source requires feature level 6: upgrade all controllers first")
 	case err != nil:
 		return err
 	case found.Ref() != refOf(use):

@@ -51,7 +51,7 @@ without a comparison. --automation and --faults add automations and node faults,
 				Usage: "`FILE` specification, as import slurm or export writes it; agent files beside it give the nodes (default: that of the workload)",
 			},
 			againstSpecFlag(),
-			ruleFlag(), gateFlag(),
+			ruleFlag(),
 			plugincmd.FeedFlag(),
 			&cli.StringFlag{
 				Name:  "trace",
@@ -196,11 +196,6 @@ func checkRuns(c *cli.Context) error {
 	}
 	_, err := timeStep(c, simulation.Effort{})
 	return err
-}
-
-// gateFlag is an earlier name of --rule.
-func gateFlag() cli.Flag {
-	return &cli.StringSliceFlag{Name: "gate", Usage: "`FILE[=CONFIG.json]` like --rule (default: none)", Hidden: true}
 }
 
 func ruleFlag() cli.Flag {

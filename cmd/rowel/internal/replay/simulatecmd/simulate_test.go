@@ -73,7 +73,7 @@ func TestSimulateTakesADirectoryForNoPolicy(t *testing.T) {
 		t.Fatal(err)
 	}
 	address := clitest.RefusingAddress(t)
-	rowel.Run(t, "simulate", "--policy", "strict", "--address", address, "--patience", "100ms").Fails(t, core.ExitUnavailable, address)
+	rowel.Run(t, "simulate", "--policy", "strict", "--address", address, "--retry-timeout", "100ms").Fails(t, core.ExitUnavailable, address)
 }
 
 func TestSimulateRunsAndPacksAPodList(t *testing.T) {

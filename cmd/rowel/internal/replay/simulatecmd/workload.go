@@ -110,7 +110,7 @@ func (s *workload) recordOutranks(c *cli.Context) bool {
 // exemptsLostJobs reports whether the jobs that a run of the baseline has not started become exempt too. A rule, a policy
 // or a fault that the user has named to try it may keep them pending.
 func (s *workload) exemptsLostJobs(c *cli.Context) bool {
-	tries := !s.compares(c) && slices.ContainsFunc([]string{"rule", "gate", "policy", "config"}, c.IsSet)
+	tries := !s.compares(c) && slices.ContainsFunc([]string{"rule", "policy", "config"}, c.IsSet)
 	return s.exempts && !tries && !hasOperations(c)
 }
 

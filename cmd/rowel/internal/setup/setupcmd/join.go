@@ -55,7 +55,7 @@ Without --as, it only prints the lines for the configuration. Diskless nodes enr
 			},
 			&cli.StringFlag{Name: "name", Usage: "`NAME` to enrol as (default: the host name, or without --as the token's only name)"},
 			&cli.StringFlag{Name: "as", Usage: "`ROLES` comma-separated: controller, node, login (default: only get the certificate)"},
-			advertiseFlag(), remote.PatienceFlag(), command.JSONFlag(),
+			advertiseFlag(), remote.RetryTimeoutFlag(), command.JSONFlag(),
 		},
 		Before: command.Args(1, 1),
 		Action: runJoin,
@@ -63,7 +63,7 @@ Without --as, it only prints the lines for the configuration. Diskless nodes enr
 }
 
 func runJoin(c *cli.Context) error {
-	cluster := setup.Cluster{Addresses: command.SplitList(c.Args().First()), RetryTimeout: c.Duration("patience")}
+	cluster := setup.Cluster{Addresses: command.SplitList(c.Args().First()), RetryTimeout: c.Duration("retry-timeout")}
 	if _, err := client.New(cluster.Addresses); err != nil {
 		return command.UsageErrorf("join: %w", err)
 	}

@@ -22,7 +22,7 @@ func (s *session) activateBudget() error {
 	if s.IsSet("address") {
 		args = append(args, "--address="+s.String("address"))
 	}
-	said, err := exec.CommandContext(s.ctx(), program, append(args, "--patience="+s.Duration("patience").String())...).CombinedOutput()
+	said, err := exec.CommandContext(s.ctx(), program, append(args, "--retry-timeout="+s.Duration("retry-timeout").String())...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("%s: %s", remedy, cmp.Or(strings.TrimSpace(string(said)), err.Error()))
 	}

@@ -40,7 +40,6 @@ type booking struct {
 	static   bool // the flag STATIC_ALLOC or SPEC_NODES
 	replaces bool // the flag REPLACE or REPLACE_DOWN
 	shown    bool // the command has State, as a line of show does
-	released bool // add no key that the command does not ask for and that requires feature level 6
 
 	lost []error // settings that Rowel lacks: a line of show is accepted without them, with a warning
 }
@@ -90,23 +89,17 @@ func (e *Editor) SetReservations(ctx context.Context, changes ...Change) (names 
 		return nil, err
 	}
 	var bookings []*booking
-	released := false
 	change := func(v *inventory) error {
 		v.userNames = users
 		jobs, err := e.Client.Jobs(ctx, client.JobFilter{})
 		bookings = nil
 		for i := 0; i < len(changes) && err == nil; i++ {
-			bookings = append(bookings, &booking{inventory: v, jobs: jobs, released: released})
+			bookings = append(bookings, &booking{inventory: v, jobs: jobs})
 			err = bookings[i].apply(changes[i], changes)
 		}
 		return err
 	}
-	err = e.editSpec(ctx, change)
-	if err != nil && core.MessageOf(err).Code() == "feature_level_too_low" {
-		released = true
-		err = e.editSpec(ctx, change)
-	}
-	if err != nil {
+	if err := e.editSpec(ctx, change); err != nil {
 		return nil, err
 	}
 	for _, b := range bookings {
@@ -152,7 +145,7 @@ func (b *booking) book(name string, list []assignment) error {
 	}
 	if time.Duration(r.Repeat) < notation.Day {
 		r.TimeZone = ""
-	} else if zone := core.ZoneRule(inputfile.LocalZoneRule()); zone.Valid() && time.Duration(b.before.Repeat) < notation.Day && !b.released {
+	} else if zone := core.ZoneRule(inputfile.LocalZoneRule()); zone.Valid() && time.Duration(b.before.Repeat) < notation.Day {
 		r.TimeZone = zone
 	}
 	holders, moves := slices.Concat(r.Accounts, r.Users, r.Groups, r.DenyAccounts, r.DenyUsers), !r.Start.Equal(b.before.Start)
@@ -290,16 +283,14 @@ func (b *booking) chooseReplacement() error {
 	case b.replaces:
 	case b.static || r.Maintenance || b.named && !b.shown:
 		r.Replace = ""
-	case b.before.Name == "" && counted && !b.released && r.Nodes != core.AllNodes:
+	case b.before.Name == "" && counted && r.Nodes != core.AllNodes:
 		r.Replace = core.ReplaceDown
 	}
 	r.Select = cmp.Or(b.features, r.Select)
 	if r.Replace == "" {
 		r.Select = ""
 	}
-	if !b.released {
-		r.Partition = cmp.Or(b.partition, r.Partition)
-	}
+	r.Partition = cmp.Or(b.partition, r.Partition)
 	return nil
 }
 

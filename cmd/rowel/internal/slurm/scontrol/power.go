@@ -83,8 +83,7 @@ func (e *Editor) setAddresses(ctx context.Context, list, addresses, hostnames st
 	}
 	change.Names = names
 	err = e.Client.PowerNodes(ctx, change)
-	unknownRequest := core.KindOf(err) == core.Invalid && core.CodeOf(err) != "node_addresses_invalid" // an older controller's answer
-	if unknownRequest || core.CodeOf(err) == "feature_level_too_low" || core.KindOf(err) == core.NotFound {
+	if core.KindOf(err) == core.NotFound {
 		e.Notes = append(e.Notes, "NodeAddr and NodeHostname are not stored: "+err.Error())
 		return nil
 	}

@@ -163,7 +163,7 @@ func (s *session) native(words ...string) error {
 		}
 	}
 	s.trace(words...)
-	for _, name := range []string{"address", "patience"} {
+	for _, name := range []string{"address", "retry-timeout"} {
 		if s.IsSet(name) {
 			words = append(words, fmt.Sprintf("--%s=%v", name, s.Value(name)))
 		}

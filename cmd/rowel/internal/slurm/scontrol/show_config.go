@@ -186,7 +186,7 @@ func showConfigWithRowel(s *session) error {
 	if err != nil {
 		return fmt.Errorf("scontrol show config: %w", err)
 	}
-	args := []string{"scontrol", "--patience=" + s.Duration("patience").String()}
+	args := []string{"scontrol", "--retry-timeout=" + s.Duration("retry-timeout").String()}
 	for _, name := range []string{"address", "clusters"} {
 		if s.IsSet(name) {
 			args = append(args, "--"+name+"="+s.String(name))

@@ -47,7 +47,7 @@ func token(s *session, args []string) error {
 		if err != nil {
 			return err
 		}
-		remote.WarnOfToken(s.ctx(), s.App.ErrWriter, from, request.ActsFor, made)
+		remote.WarnOfToken(s.ctx(), s.App.ErrWriter, from, made)
 		return s.printf("SLURM_JWT=%s\n", slurmjwt.Wrap(secret, made.Name, made.ExpiresAt.Add(-request.Life), made.ExpiresAt))
 	})
 }

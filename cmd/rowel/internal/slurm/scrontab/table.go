@@ -79,9 +79,6 @@ func (t Table) site(ctx context.Context) batch.Site {
 // Read returns the text, with the entries that no longer run commented out, or "" if there is no table.
 func (t Table) Read(ctx context.Context) (string, error) {
 	table, err := t.Client.JobTable(ctx, t.User, automation)
-	if core.MessageOf(err).Code() == "feature_level_too_low" {
-		table, err = t.readFromJobs(ctx)
-	}
 	if table == nil {
 		return "", err
 	}
@@ -168,7 +165,6 @@ func (t Table) submission(ctx context.Context, e entry, old []*core.Job) (*core.
 	terms.Begin, err = cron.Next(schedule, time.Now())
 	same := fmt.Sprint("scrontab-command=", crc32.ChecksumIEEE([]byte(e.command)))
 	terms.Hints = append(terms.Hints, same).With(automation, schedule)
-	terms.Hints = terms.Hints.With(releasedLineHint, fmt.Sprint(e.last))
 	for _, other := range old {
 		if slices.Contains(other.Spec.On().Hints, same) {
 			terms.Dependencies = append(terms.Dependencies, core.Dependency{Kind: core.AfterAny, On: core.JobRef{ID: other.ID}})

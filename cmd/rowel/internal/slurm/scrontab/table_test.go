@@ -47,7 +47,7 @@ func TestEntryBecomesAJobAtItsNextTime(t *testing.T) {
 	if terms.Begin.Unix()%600 != 0 || !terms.Begin.After(before) || time.Until(terms.Begin) > 10*time.Minute {
 		t.Errorf("it begins at %v", terms.Begin)
 	}
-	hints := []string{fmt.Sprint("scrontab-command=", crc32.ChecksumIEEE([]byte("du -s ."))), "scrontab-line=2", "scrontab=*/10 * * * * UTC0"}
+	hints := []string{fmt.Sprint("scrontab-command=", crc32.ChecksumIEEE([]byte("du -s ."))), "scrontab=*/10 * * * * UTC0"}
 	if got := slices.Sorted(slices.Values(terms.Hints)); !slices.Equal(got, hints) {
 		t.Errorf("the hints are %q, want %q", got, hints)
 	}

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
@@ -21,15 +20,6 @@ type homePage struct {
 
 // ShowsOutput reports whether the failure at a position has its output. The browser reads each from a node.
 func (*homePage) ShowsOutput(position int) bool { return position < 5 }
-
-// front serves the home page. With a period, the address is the overview's in earlier releases.
-func (c *console) front(w http.ResponseWriter, from *http.Request) {
-	if from.URL.Query().Has("period") {
-		http.Redirect(w, from, c.Root+"/overview?"+from.URL.RawQuery, http.StatusFound)
-		return
-	}
-	c.page("home", home)(w, from)
-}
 
 // home shows the caller's own jobs and limits.
 func home(r *request) (any, error) {

@@ -28,11 +28,7 @@ func (r *request) diagnose(id string, ref core.JobRef, job *core.Job) *diagnosis
 		key.Every = 6 * sampleInterval
 	}
 	e := fromLeader(r, "Diagnosis", key, func(ctx context.Context, c *client.Client) (core.Explanation, error) {
-		e, err := c.Diagnose(ctx, ref)
-		if core.CodeOf(err) == "not_pending" { // an older controller
-			err = nil
-		}
-		return e, err
+		return c.Diagnose(ctx, ref)
 	})
 	if e.Diagnosis == nil || e.Job.Attempt != job.Attempt || e.Job.State == core.JobPending {
 		return nil

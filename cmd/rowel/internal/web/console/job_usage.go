@@ -59,7 +59,7 @@ func (r *request) usageOverTime(job *core.Job) *usageOverTime {
 	case len(got.series) == 0 && job.Ran(r.Now) < 3*sampleInterval:
 		u.Note = "No samples: the first is taken after 5 to 10 seconds."
 	case len(got.series) == 0:
-		u.Note = "No samples: a node keeps them for up to a week, and older agents take none."
+		u.Note = "No samples: a node keeps them for up to a week."
 	case len(got.series) < len(job.Placements):
 		u.Note = fmt.Sprintf("These are the sums over %d of its %d nodes.", len(got.series), len(job.Placements))
 	}

@@ -211,7 +211,7 @@ func (r *request) queue(wanted func(core.JobState) bool) (queue, error) {
 
 func (c *console) jobRoutes() routes {
 	return routes{
-		"GET /{$}":                 c.front,
+		"GET /{$}":                 c.page("home", home),
 		"GET /jobs":                c.page("jobs", jobList),
 		"GET /jobs/{id}":           c.page("job", jobDetail),
 		"GET /jobs/{id}/output":    c.signedIn(output),

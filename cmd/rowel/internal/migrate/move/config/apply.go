@@ -87,51 +87,6 @@ type Plan func(ours *core.ClusterSpec, installed []*core.Plugin) (*core.ClusterS
 
 // Apply replaces the specification in one log entry, and reports the changes. It plans again if another change came first.
 func Apply(ctx context.Context, run *move.Run, plan Plan) error {
-	needsLevel9 := false
-	err := applyPlan(ctx, run, func(ours *core.ClusterSpec, installed []*core.Plugin) (*core.ClusterSpec, error) {
-		next, err := plan(ours, installed)
-		hasLevel9 := slices.ContainsFunc(ours.Nodes, isStatic)
-		needsLevel9 = err == nil && !hasLevel9 && usesLevel9(next)
-		return next, err
-	})
-	// A cluster below feature level 9 refuses those keys. To an older leader, they are invalid keys.
-	mayBeOlder := core.MessageOf(err).Code() == "feature_level_too_low" || core.KindOf(err) == core.Invalid
-	if needsLevel9 && mayBeOlder {
-		return applyPlan(ctx, run, plan.forLevel8)
-	}
-	return err
-}
-
-func usesLevel9(spec *core.ClusterSpec) bool {
-	hasDefaults := spec.Slurm.DefaultOptions != (core.DefaultOptions{})
-	return hasDefaults || slices.ContainsFunc(spec.Partitions, isOrdered) || slices.ContainsFunc(spec.Nodes, isStatic)
-}
-
-func isOrdered(p core.Partition) bool { return p.Order != 0 }
-
-func isStatic(block core.NodeSpec) bool { return block.Static != (core.StaticNode{}) }
-
-func (plan Plan) forLevel8(ours *core.ClusterSpec, installed []*core.Plugin) (*core.ClusterSpec, error) {
-	next, err := plan(ours, installed)
-	if err != nil {
-		return nil, err
-	}
-	for i := range next.Partitions {
-		next.Partitions[i].Order = 0
-	}
-	var blocks []core.NodeSpec
-	for _, block := range next.Nodes {
-		if !isStatic(block) || len(block.Features) > 0 || block.Weight > 0 {
-			block.Static = core.StaticNode{}
-			blocks = append(blocks, block)
-		}
-	}
-	next.Nodes, next.OnlyDeclaredNodes = blocks, false
-	next.Slurm.DefaultOptions = core.DefaultOptions{}
-	return next, nil
-}
-
-func applyPlan(ctx context.Context, run *move.Run, plan Plan) error {
 	for attempt := 1; ; attempt++ {
 		ours, seen, err := run.Rowel.Spec(ctx)
 		if err != nil {
