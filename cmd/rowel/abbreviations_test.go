@@ -34,29 +34,46 @@ func selectedOption(app *cli.App, owner, word string) string {
 	return strings.TrimSuffix(strings.TrimPrefix(line.Words("rowel")[1+len(line.Path)], "--"), "=true")
 }
 
-// eachCommand calls visit for every command that has no subcommands.
-func eachCommand(name string, commands []*cli.Command, visit func(name string, c *cli.Command)) {
-	for _, c := range commands {
-		if c.Subcommands == nil {
-			visit(name+" "+c.Name, c)
+
+// Slurm 24.11 accepts all but the last.
+func TestPrefixesOfSlurmsOptions(t *testing.T) {
+	app := newApp(time.Now)
+	for _, c := range []struct{ owner, word, want string }{
+		{"#SBATCH", "cons", "constraint"},
+		{"#SBATCH", "spread", "spread-job"},
+		{"rowel sbatch", "cons", "constraint"},
+		{"rowel sbatch", "sp", "spread-job"},
+		{"rowel srun", "cons", "constraint"},
+		{"rowel srun", "sp", "spread-job"},
+		{"rowel srun", "par", "partition"},
+		{"rowel srun", "wait", "wait"},
+		{"rowel salloc", "sp", "spread-job"},
+		{"rowel sacct", "re", "reason"},
+		{"rowel sacctmgr", "re", "readonly"},
+		{"rowel scancel", "r", "reservation"},
+		{"rowel sdiag", "re", "reset"},
+		{"rowel squeue", "re", "reservation"},
+		{"rowel sinfo", "F", "Format"},
+		{"rowel sshare", "lo", "long"},
+		{"rowel sshare", "f", "format"},
+		{"rowel sbatch", "nta", `submit: ambiguous option "--nta"`},
+	} {
+		if got := selectedOption(app, c.owner, c.word); got != c.want && !strings.HasPrefix(got, c.want+": ") {
+			t.Errorf("%s --%s: got %s, want %s", c.owner, c.word, got, c.want)
 		}
-		eachCommand(name+" "+c.Name, c.Subcommands, visit)
 	}
 }
 
-func TestAbbreviationsOfBothReleases(t *testing.T) {
+func TestRenamedOptionsNameTheirReplacement(t *testing.T) {
 	app := newApp(time.Now)
+	t.Setenv("ROWEL_ADDR", "unix:"+t.TempDir()+"/none")
 	for _, c := range []struct{ owner, word, want string }{
-		{"rowel sacct", "us", "user"},
-		{"rowel srun", "qui", "quiet"},
-		{"rowel salloc", "no-", "no-kill"},
-		{"rowel run", "wai", "wait-all-nodes"},
-		{"rowel run", "wait", "wait"},
-		{"rowel sacct", "f", "format"},
-		{"rowel node drain", "re", "reason"},
-		{"rowel submit", "nta", `submit: ambiguous option "--nta"`},
+		{"rowel", "patience", "it is now --retry-timeout"},
+		{"rowel queue", "patience", "it is now --retry-timeout"},
+		{"rowel sbatch", "patience", "it is now --retry-timeout"},
+		{"rowel simulate", "gate", "it is now --rule"},
 	} {
-		if got := selectedOption(app, c.owner, c.word); got != c.want && !strings.HasPrefix(got, c.want+": ") {
+		if got := selectedOption(app, c.owner, c.word); !strings.Contains(got, c.want) {
 			t.Errorf("%s --%s: got %s, want %s", c.owner, c.word, got, c.want)
 		}
 	}

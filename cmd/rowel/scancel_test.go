@@ -28,8 +28,7 @@ func TestScancelSelects(t *testing.T) {
 func TestScancelOfAnUnknownJob(t *testing.T) {
 	f := rowel.NewFakeAPI(t)
 	f.Unknown = "9"
-	f.Run(t, "scancel", "9").Fails(t, 1, "Kill job error on job id 9: Invalid job id specified")
-	f.Run(t, "scancel", "--quiet", "9").OK(t)
-	f.Spec = []byte(`{"slurm":{"strict":true}}`)
+	f.Run(t, "scancel", "--signal=USR1", "9").Fails(t, 1, "Kill job error on job id 9: Invalid job id specified")
+	f.Run(t, "scancel", "--quiet", "--signal=USR1", "9").OK(t)
 	f.Run(t, "scancel", "9").OK(t)
 }

@@ -112,12 +112,11 @@ func TestSqueueDocuments(t *testing.T) {
 
 func TestSqueueForgetsAJobAfterMinJobAge(t *testing.T) {
 	for _, test := range []struct {
-		strict    bool
 		retention uint64
 		age       time.Duration
 		forgotten bool
-	}{{true, 3600, 6, true}, {true, 3600, 4, false}, {true, 600, 6, false}, {false, 3600, 6, false}} {
-		f := rowel.WithNodeStates(t, test.strict)
+	}{{3600, 6, true}, {3600, 4, false}, {600, 6, false}} {
+		f := rowel.WithNodeStates(t)
 		job := clitest.RunningJob()
 		now := job.StartedAt.Add(time.Hour + 5*time.Second)
 		job.State, job.EndedAt = core.JobCancelled, now.Add(-test.age*time.Minute)

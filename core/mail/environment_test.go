@@ -24,7 +24,7 @@ func TestProgramGetsRowelsCommandsAndSlurmsVariables(t *testing.T) {
 		ID: 7, State: core.JobFailed, ExitCode: 3, StartedAt: time.Unix(10, 0), EndedAt: time.Unix(70, 0),
 		Placements: []core.Placement{{Node: "n1"}}, Spec: &core.JobSpec{User: "ann", WorkDir: "/w", Output: "out", Comment: "c"},
 	}
-	l, err := write(news{event: failed, job: job}, "prod", core.SlurmSettings{Strict: true}, job.EndedAt)
+	l, err := write(news{event: failed, job: job}, "prod", core.SlurmSettings{}, job.EndedAt)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -86,7 +86,7 @@ func (c *cluster) subjects(happens func()) []string {
 	happens()
 	var subjects []string
 	for _, n := range between(before, c.View()) {
-		l, err := write(n, "prod", core.SlurmSettings{Strict: true}, c.now)
+		l, err := write(n, "prod", core.SlurmSettings{}, c.now)
 		if err != nil {
 			c.t.Fatal(err)
 		}
@@ -238,29 +238,15 @@ func TestMailGoesToAddressesOnly(t *testing.T) {
 	}
 }
 
-func TestStrictMailHasSlurmsArgumentsAndType(t *testing.T) {
+func TestMailHasSlurmsArgumentsAndType(t *testing.T) {
 	c := newCluster(t)
 	id := c.start(c.submit("ALL", func(s *core.JobSpec) { s.Terms.MailTo = "ann,bob" }))
-	l, err := write(news{event: began, job: c.View().Job(id)}, "prod", core.SlurmSettings{Strict: true}, c.now)
-	if err != nil || !slices.Equal(l.to, []string{"ann,bob"}) || !slices.Contains(l.environment, "SLURM_JOB_MAIL_TYPE=Began") {
+	l, err := write(news{event: began, job: c.View().Job(id)}, "prod", core.SlurmSettings{}, c.now)
+	if err != nil || l.to != "ann,bob" || !slices.Contains(l.environment, "SLURM_JOB_MAIL_TYPE=Began") {
 		t.Errorf("got %+v, %v", l, err)
 	}
 }
 
-// Mail filters match these subjects.
-func TestSubjectsOutsideStrictMode(t *testing.T) {
-	c := newCluster(t)
-	id := c.start(c.submit("END", plain))
-	c.end(id, core.JobCompleted)
-	task := *c.View().Job(id)
-	task.ArrayID, task.ArrayIndex = 7, 3
-	for name, n := range map[string]news{"1": {job: c.View().Job(id)}, "7_3": {job: &task}, "7_*": {job: &task, array: &progress{}}} {
-		n.event = ended
-		if got := subject(n, false, c.now); got != "Rowel Job_id="+name+" Name=train Ended, Run time 00:01:00, COMPLETED, ExitCode 0" {
-			t.Error(got)
-		}
-	}
-}
 
 func TestMailDomainQualifiesOnlyABareOwner(t *testing.T) {
 	site := core.SlurmSettings{DefaultOptions: core.DefaultOptions{MailDomain: "example.org"}}
@@ -270,7 +256,7 @@ func TestMailDomainQualifiesOnlyABareOwner(t *testing.T) {
 		{user: "ann", mailTo: "bob", want: "bob"},
 	} {
 		job := &core.Job{Spec: &core.JobSpec{User: c.user, Terms: &core.Terms{MailTo: c.mailTo}}}
-		if l, err := write(news{event: began, job: job}, "prod", site, time.Time{}); err != nil || !slices.Equal(l.to, []string{c.want}) {
+		if l, err := write(news{event: began, job: job}, "prod", site, time.Time{}); err != nil || l.to != c.want {
 			t.Errorf("%+v: got %v, %v", c, l.to, err)
 		}
 	}

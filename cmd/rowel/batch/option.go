@@ -135,8 +135,12 @@ func find(options []Option, word string) (o *Option, value string, hasValue bool
 	}
 }
 
-// Complete returns which names a word stands for: the one that equals it, else all that
-// begin with it.
+// addedOptions are those that Rowel offers beside a Slurm 24.11 command's own. They must not make a prefix ambiguous that
+// Slurm accepts.
+var addedOptions = [...]string{"consolidate-segments", "federation", "local", "retry-timeout", "spread-segments"}
+
+// Complete returns which names a word stands for: the one that equals it, else all that begin with it. One of
+// addedOptions counts only if no other name does.
 func Complete(word string, names []string) []int {
 	var found []int
 	for i, name := range names {
@@ -146,6 +150,10 @@ func Complete(word string, names []string) []int {
 		if word != "" && strings.HasPrefix(name, word) {
 			found = append(found, i)
 		}
+	}
+	isAdded := func(i int) bool { return slices.Contains(addedOptions[:], names[i]) }
+	if others := slices.DeleteFunc(slices.Clone(found), isAdded); len(others) > 0 {
+		return others
 	}
 	return found
 }

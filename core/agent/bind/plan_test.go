@@ -168,13 +168,11 @@ func TestMemoryBinding(t *testing.T) {
 }
 
 func TestGPUBinding(t *testing.T) {
-	narrowed := []string{"CUDA_VISIBLE_DEVICES=3"}
 	for _, test := range []struct {
 		gpus    []uint32
 		options *binding
 		want    string
 	}{
-		{nil, &binding{}, "NoDevFiles NoDevFiles NoDevFiles NoDevFiles"},
 		{[]uint32{1, 3}, &binding{}, "1,3 1,3 1,3 1,3"},
 		{[]uint32{0, 1, 2, 3}, &binding{GpusPerTask: 1}, "0 1 2 3"},
 		{[]uint32{0, 1}, &binding{GpusPerTask: 1, GpuBind: "none"}, "0,1 0,1 0,1 0,1"},
@@ -184,22 +182,15 @@ func TestGPUBinding(t *testing.T) {
 		{[]uint32{0, 1}, &binding{TasksPerGpu: 2}, "0 0 1 1"},
 		{[]uint32{2, 3}, &binding{GpuBind: "map_gpu:1*2,0,7"}, "3 3 2 2"},
 		{[]uint32{0, 1, 2, 3}, &binding{GpuBind: "mask_gpu:0x3,c"}, "0,1 2,3 0,1 2,3"},
-		{[]uint32{2, 3}, &binding{VisibleGpus: narrowed}, "3 3 3 3"},
-		{[]uint32{0, 1}, &binding{VisibleGpus: narrowed}, "0,1 0,1 0,1 0,1"},
 	} {
 		got := show(wholeHost(), wholeNode(), &wire.StepShare{Gpus: test.gpus}, test.options, 4, variable("CUDA_VISIBLE_DEVICES"))
 		if got != test.want {
 			t.Errorf("GPUs %v, %v: got %s, want %s", test.gpus, test.options, got, test.want)
 		}
 	}
-	strict := wholeNode()
-	strict.Strict = true
-	if got := show(wholeHost(), strict, nil, &binding{VisibleGpus: narrowed}, 1, variable("CUDA_VISIBLE_DEVICES")); got != "0,1,2,3" {
-		t.Errorf("strict mode kept the script's value: %s", got)
-	}
 	removed := func(task Task) any { return slices.Contains(task.Unset, "CUDA_VISIBLE_DEVICES") }
-	if got := show(wholeHost(), strict, &wire.StepShare{}, &binding{}, 1, removed); got != "true" {
-		t.Errorf("strict mode left the variable of a step without GPUs: %s", got)
+	if got := show(wholeHost(), wholeNode(), &wire.StepShare{}, &binding{}, 1, removed); got != "true" {
+		t.Errorf("a step without GPUs keeps the variable: %s", got)
 	}
 }
 
@@ -214,7 +205,7 @@ func TestOnlyTheVendorsVariablesAreSet(t *testing.T) {
 		want      string
 	}{
 		{JobVariables(nil), ""},
-		{JobVariables(&wire.Share{HidesGpus: true, Strict: true}), ""},
+		{JobVariables(&wire.Share{HidesGpus: true}), ""},
 		{JobVariables(job("amd", "", false)), "SLURM_JOB_GPUS=3 ROCR_VISIBLE_DEVICES=3"},
 		{JobVariables(job("intel", "", false)), "SLURM_JOB_GPUS=3 ZE_AFFINITY_MASK=3 ZE_FLAT_DEVICE_HIERARCHY=COMPOSITE ZE_ENABLE_PCI_ID_DEVICE_ORDER=1"},
 		{JobVariables(job("nvidia", "3", true)), "SLURM_JOB_GPUS=3 CUDA_VISIBLE_DEVICES=0"},

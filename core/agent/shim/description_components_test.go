@@ -21,7 +21,7 @@ func component(offset uint32, node string) *core.Job {
 func TestScriptHasTheVariablesOfEachComponent(t *testing.T) {
 	submitted := []string{"SLURM_NTASKS_HET_GROUP_1=1", "ROWEL_NTASKS_HET_GROUP_1=1", "SLURM_HINT_HET_GROUP_1=nomultithread"}
 	got := jobEnvironment(component(0, "a"), submitted, place{
-		node: "a", slurm: &wire.SlurmSettings{Strict: true}, components: []Description{{Job: component(0, "a")}, {Job: component(1, "b")}},
+		node: "a", components: []Description{{Job: component(0, "a")}, {Job: component(1, "b")}},
 	})
 	for want := range strings.FieldsSeq(`SLURM_HET_SIZE=2 SLURM_JOB_ID=7 SLURM_JOB_NODELIST=a SLURM_JOB_ID_HET_GROUP_1=8
 		SLURM_JOB_NODELIST_PACK_GROUP_1=b SLURM_NTASKS_HET_GROUP_1=1 SLURM_HINT_HET_GROUP_1=nomultithread`) {
@@ -30,7 +30,7 @@ func TestScriptHasTheVariablesOfEachComponent(t *testing.T) {
 		}
 	}
 	if _, set := environ.Lookup(got, "SLURM_NTASKS_HET_GROUP_0"); set {
-		t.Error("strict mode sets a task count that was not requested")
+		t.Error("a task count is set that was not requested")
 	}
 }
 

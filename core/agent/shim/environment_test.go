@@ -57,7 +57,7 @@ func TestJobEnvironmentDescribesTheJob(t *testing.T) {
 }
 
 func TestJobEnvironmentFollowsTheRequest(t *testing.T) {
-	strict := &wire.SlurmSettings{Strict: true, ClusterName: "alps"}
+	alps := &wire.SlurmSettings{ClusterName: "alps"}
 	tests := map[string]struct {
 		spec      core.JobSpec // on two nodes with 8 CPUs each
 		submitted string
@@ -65,25 +65,22 @@ func TestJobEnvironmentFollowsTheRequest(t *testing.T) {
 		want      string // NAME=value, or NAME for one that is unset
 	}{
 		"only nodes": {
-			want: "SLURM_NTASKS=2 SLURM_CPUS_PER_TASK=1 SLURM_RESTART_COUNT=0 SLURM_TASKS_PER_NODE=8(x2) " +
-				"ROWEL_IMPLIED=NTASKS,CPUS_PER_TASK SLURM_JOB_NODELIST=n1,n2 SLURM_JOB_START_TIME=1000",
-		},
-		"only nodes, strict": {
-			submitted: "SLURM_NTASKS=7 ROWEL_EXPORT_ENV=NONE", at: place{slurm: strict, script: true},
+			submitted: "SLURM_NTASKS=7 ROWEL_EXPORT_ENV=NONE", at: place{slurm: alps, script: true},
 			want: "SLURM_NTASKS SLURM_NPROCS SLURM_CPUS_PER_TASK SLURM_RESTART_COUNT ROWEL_NTASKS=2 " +
 				"ROWEL_RESTART_COUNT=0 SLURM_CLUSTER_NAME=alps SLURM_JOB_NODELIST=n[1-2] ROWEL_JOB_NODELIST=n1,n2 " +
-				"SLURM_EXPORT_ENV=NONE ENVIRONMENT=BATCH",
+				"SLURM_EXPORT_ENV=NONE ENVIRONMENT=BATCH SLURM_TASKS_PER_NODE=8(x2) " +
+"ROWEL_IMPLIED=NTASKS,CPUS_PER_TASK SLURM_JOB_START_TIME=1000",
 		},
 		"default values asked for": {
 			submitted: "SLURM_NTASKS=2 ROWEL_NTASKS=2 SLURM_CPUS_PER_TASK=1 ROWEL_CPUS_PER_TASK=1",
-			at:        place{slurm: strict},
+			at:        place{slurm: alps},
 			want:      "SLURM_NTASKS=2 SLURM_CPUS_PER_TASK=1 SLURM_TASKS_PER_NODE=1(x2) ROWEL_IMPLIED=",
 		},
 		"through the API": {
 			spec: core.JobSpec{Tasks: 3, CPUsPerTask: 2, TimeLimit: time.Minute, Terms: &core.Terms{
 				GresPerJob: "gpu:a100:4", CPUsPerGPU: 2, MemPerGPU: 1024, Overcommit: true,
 			}},
-			submitted: "ROWEL_IMPLIED=NTASKS", at: place{slurm: strict},
+			submitted: "ROWEL_IMPLIED=NTASKS", at: place{slurm: alps},
 			want: "SLURM_NTASKS=3 SLURM_CPUS_PER_TASK=2 SLURM_TASKS_PER_NODE=2,1 ROWEL_IMPLIED= SLURM_GPUS=a100:4 " +
 				"SLURM_CPUS_PER_GPU=2 SLURM_MEM_PER_GPU=1024 SLURM_OVERCOMMIT=1 SLURM_JOB_END_TIME=1060",
 		},
@@ -118,10 +115,10 @@ func TestJobEnvironmentFollowsTheRequest(t *testing.T) {
 	}
 }
 
-func TestStrictJobDoesNotInheritGPUs(t *testing.T) {
+func TestJobDoesNotInheritGPUs(t *testing.T) {
 	job := &core.Job{ID: 1, Spec: &core.JobSpec{Nodes: 1, Tasks: 1, CPUsPerTask: 1}, Placements: []core.Placement{{Node: "n1"}}}
 	for _, nodeHasGPUs := range []bool{true, false} {
-		at := place{node: "n1", share: &wire.Share{Strict: true, HidesGpus: nodeHasGPUs}}
+		at := place{node: "n1", share: &wire.Share{HidesGpus: nodeHasGPUs}}
 		got := jobEnvironment(job, []string{"CUDA_VISIBLE_DEVICES=3"}, at)
 		if _, set := environ.Lookup(got, "CUDA_VISIBLE_DEVICES"); set == nodeHasGPUs {
 			t.Errorf("node has GPUs: %v; the variable is set: %v", nodeHasGPUs, set)
@@ -155,7 +152,7 @@ func TestImportedJobGoesOnCountingItsRestarts(t *testing.T) {
 	}
 	for _, test := range tests {
 		job := &core.Job{Spec: &core.JobSpec{}, Attempt: test.attempt}
-		environment := jobEnvironment(job, test.submitted, place{slurm: &wire.SlurmSettings{Strict: true}})
+		environment := jobEnvironment(job, test.submitted, place{})
 		if got, _ := environ.Lookup(environment, "SLURM_RESTART_COUNT"); got != test.want {
 			t.Errorf("attempt %d with %q: SLURM_RESTART_COUNT=%q, want %q", test.attempt, test.submitted, got, test.want)
 		}

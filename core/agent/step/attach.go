@@ -80,7 +80,7 @@ func (v *viewing) take(ctx context.Context, body *wire.StepBody) (exitCode int, 
 		if !v.Attached(kind.Grant.GetNodes()) {
 			return core.ExitOK, true, nil
 		}
-		v.output = newOutput(v.call, tasks, true)
+		v.output = newOutput(v.call, tasks)
 		v.output.streams[0].only, v.output.streams[1].only = v.OutputRank, v.ErrorRank
 		go v.passInput(ctx)
 	case *wire.StepBody_Output:

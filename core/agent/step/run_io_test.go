@@ -56,7 +56,7 @@ func TestOutputLostOnANodeFailsTheStep(t *testing.T) {
 
 func TestViewerThatMissedOutputFails(t *testing.T) {
 	call, _ := shell("", 1)
-	v := viewing{call: call, output: newOutput(call, 1, true)}
+	v := viewing{call: call, output: newOutput(call, 1)}
 	if _, _, err := v.take(t.Context(), &wire.StepBody{Kind: &wire.StepBody_Output{Output: &wire.TaskOutput{Gap: true}}}); err != nil {
 		t.Fatal(err)
 	}

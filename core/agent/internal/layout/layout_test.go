@@ -17,12 +17,12 @@ type (
 )
 
 // job returns the pool of n0, n1, ... with 4 CPUs, 4000 MiB and the generic resources each.
-func job(nodes int, gres core.Gres, strict bool) *Pool {
+func job(nodes int, gres core.Gres) *Pool {
 	var all []Node
 	for i := range nodes {
 		all = append(all, Node{Name: fmt.Sprint("n", i), Resources: core.Resources{CPUs: 4, MemoryMiB: 4000, Gres: gres}})
 	}
-	return NewPool(all, strict)
+	return NewPool(all)
 }
 
 // place describes where a step runs: "n0:[0 1]/4" for its ranks and CPUs, with "g[0]" for GPUs.
@@ -48,7 +48,7 @@ func place(p *Pool, r *request) (string, []Part) {
 
 func nodes(n uint32) *shape { return &shape{MinNodes: n, MaxNodes: n} }
 
-// The layouts marked strict are those of Slurm 22.05.
+// The layouts are those of Slurm 22.05.
 func TestLayouts(t *testing.T) {
 	const (
 		cyclic    = wire.Distribution_DISTRIBUTION_CYCLIC
@@ -59,52 +59,49 @@ func TestLayouts(t *testing.T) {
 	full := &shape{Tasks: 16, TasksPerNode: 4, MaxNodes: 4}
 	for _, test := range []struct {
 		name    string
-		strict  bool
 		request *request
 		want    string
 	}{
-		{"one task per node", true, &request{}, "n0:[0]/4 n1:[1]/4 n2:[2]/4 n3:[3]/4"},
-		{"block", true, &request{Asked: &shape{Tasks: 6}}, "n0:[0 1]/4 n1:[2 3]/4 n2:[4]/4 n3:[5]/4"},
-		{"fewer tasks than nodes", true, &request{Asked: &shape{Tasks: 2}}, "n0:[0]/4 n1:[1]/4"},
-		{"cyclic", true, &request{Asked: &shape{Tasks: 5}, Distribution: cyclic}, "n0:[0 4]/4 n1:[1]/4 n2:[2]/4 n3:[3]/4"},
+		{"one task per node", &request{}, "n0:[0]/4 n1:[1]/4 n2:[2]/4 n3:[3]/4"},
+		{"block", &request{Asked: &shape{Tasks: 6}}, "n0:[0 1]/4 n1:[2 3]/4 n2:[4]/4 n3:[5]/4"},
+		{"fewer tasks than nodes", &request{Asked: &shape{Tasks: 2}}, "n0:[0]/4 n1:[1]/4"},
+		{"cyclic", &request{Asked: &shape{Tasks: 5}, Distribution: cyclic}, "n0:[0 4]/4 n1:[1]/4 n2:[2]/4 n3:[3]/4"},
 		{
-			"plane", true, &request{Asked: &shape{Tasks: 7, MinNodes: 2}, Distribution: plane, PlaneSize: 2},
+			"plane", &request{Asked: &shape{Tasks: 7, MinNodes: 2}, Distribution: plane, PlaneSize: 2},
 			"n0:[0 1 4 5]/4 n1:[2 3 6]/4",
 		},
-		{"pack", true, &request{Asked: &shape{Tasks: 6}, Distribution: pack}, "n0:[0 1 2 3]/4 n1:[4 5]/4"},
-		{"arbitrary", true, &request{Nodes: []string{"n2", "n0", "n2"}, Distribution: arbitrary, Inherited: full}, "n0:[1]/4 n2:[0 2]/4"},
-		{"relative", true, &request{Asked: nodes(2), Relative: new(uint32(2))}, "n2:[0]/4 n3:[1]/4"},
-		{"relative too far", true, &request{Asked: nodes(2), Relative: new(uint32(3))}, noCount},
-		{"node range", true, &request{Asked: &shape{MinNodes: 2, MaxNodes: 3, Tasks: 6}}, "n0:[0 1]/4 n1:[2 3]/4 n2:[4 5]/4"},
-		{"node list adds nodes", true, &request{Asked: &shape{Tasks: 2}, Nodes: []string{"n2"}}, "n0:[0]/4 n2:[1]/4"},
-		{"node list alone", false, &request{Asked: &shape{Tasks: 2}, Nodes: []string{"n2"}}, "n2:[0 1]/4"},
-		{"foreign node", false, &request{Nodes: []string{"x"}}, noNodes},
-		{"exclude", true, &request{Asked: &shape{Tasks: 3}, Exclude: []string{"n0"}}, "n1:[0]/4 n2:[1]/4 n3:[2]/4"},
-		{"all excluded", false, &request{Exclude: []string{"n0", "n1", "n2", "n3"}}, noCount},
-		{"-c implies exact", true, &request{Asked: &shape{Tasks: 1, CpusPerTask: 2}}, "n0:[0]/2"},
-		{"-c fills the nodes", true, &request{Asked: &shape{MinNodes: 1, CpusPerTask: 2}}, "n0:[0 1]/4"},
-		{"whole", true, &request{Asked: &shape{Tasks: 1}, Exact: true, Whole: true}, "n0:[0]/4"},
-		{"too many tasks", true, &request{Asked: &shape{Tasks: 17}}, noCPUs},
-		{"overcommit", true, &request{Asked: &shape{Tasks: 5, MinNodes: 1}, Overcommit: true}, "n0:[0 1 2 3 4]/4"},
-		{"the job's tasks on fewer nodes", true, &request{Asked: nodes(1), Inherited: full}, noCPUs},
-		{"the job's tasks per node", false, &request{Asked: nodes(1), Inherited: full}, "n0:[0 1 2 3]/4"},
-		{"tasks per node", false, &request{Asked: &shape{MinNodes: 2, TasksPerNode: 1}, Inherited: full}, "n0:[0]/4 n1:[1]/4"},
-		{"tasks per node as a limit", false, &request{Asked: &shape{Tasks: 4, TasksPerNode: 2}}, "n0:[0 1]/4 n1:[2 3]/4"},
-		{"inherited -c", false, &request{Asked: &shape{Tasks: 1}, Exact: true, Inherited: &shape{CpusPerTask: 3}}, "n0:[0]/3"},
+		{"pack", &request{Asked: &shape{Tasks: 6}, Distribution: pack}, "n0:[0 1 2 3]/4 n1:[4 5]/4"},
+		{"arbitrary", &request{Nodes: []string{"n2", "n0", "n2"}, Distribution: arbitrary, Inherited: full}, "n0:[1]/4 n2:[0 2]/4"},
+		{"relative", &request{Asked: nodes(2), Relative: new(uint32(2))}, "n2:[0]/4 n3:[1]/4"},
+		{"relative too far", &request{Asked: nodes(2), Relative: new(uint32(3))}, noCount},
+		{"node range", &request{Asked: &shape{MinNodes: 2, MaxNodes: 3, Tasks: 6}}, "n0:[0 1]/4 n1:[2 3]/4 n2:[4 5]/4"},
+		{"node list adds nodes", &request{Asked: &shape{Tasks: 2}, Nodes: []string{"n2"}}, "n0:[0]/4 n2:[1]/4"},
+		{"foreign node", &request{Nodes: []string{"x"}}, noNodes},
+		{"exclude", &request{Asked: &shape{Tasks: 3}, Exclude: []string{"n0"}}, "n1:[0]/4 n2:[1]/4 n3:[2]/4"},
+		{"all excluded", &request{Exclude: []string{"n0", "n1", "n2", "n3"}}, noCount},
+		{"-c implies exact", &request{Asked: &shape{Tasks: 1, CpusPerTask: 2}}, "n0:[0]/2"},
+		{"-c fills the nodes", &request{Asked: &shape{MinNodes: 1, CpusPerTask: 2}}, "n0:[0 1]/4"},
+		{"whole", &request{Asked: &shape{Tasks: 1}, Exact: true, Whole: true}, "n0:[0]/4"},
+		{"too many tasks", &request{Asked: &shape{Tasks: 17}}, noCPUs},
+		{"overcommit", &request{Asked: &shape{Tasks: 5, MinNodes: 1}, Overcommit: true}, "n0:[0 1 2 3 4]/4"},
+		{"the job's tasks on fewer nodes", &request{Asked: nodes(1), Inherited: full}, noCPUs},
+		{"tasks per node", &request{Asked: &shape{MinNodes: 2, TasksPerNode: 1}, Inherited: full}, "n0:[0]/4 n1:[1]/4"},
+		{"tasks per node as a limit", &request{Asked: &shape{Tasks: 4, TasksPerNode: 2}}, "n0:[0 1]/4 n1:[2 3]/4"},
+		{"exact, inherited -c", &request{Asked: &shape{Tasks: 1}, Exact: true, Inherited: &shape{CpusPerTask: 3}}, "n0:[0]/3"},
 		{
-			"inherited -c that does not fit", false,
+			"exact, inherited -c that does not fit",
 			&request{Asked: &shape{Tasks: 2, MinNodes: 1}, Exact: true, Inherited: &shape{CpusPerTask: 3}}, "n0:[0 1]/2",
 		},
-		{"strict, inherited -c", true, &request{Asked: &shape{Tasks: 1}, Inherited: &shape{CpusPerTask: 3}}, "n0:[0]/3"},
+		{"inherited -c", &request{Asked: &shape{Tasks: 1}, Inherited: &shape{CpusPerTask: 3}}, "n0:[0]/3"},
 		{
-			"strict, inherited -c that does not fit", true,
+			"inherited -c that does not fit",
 			&request{Asked: &shape{Tasks: 2, MinNodes: 1}, Inherited: &shape{CpusPerTask: 3}}, "n0:[0 1]/4",
 		},
-		{"strict, own -c that does not fit", true, &request{Asked: &shape{Tasks: 2, MinNodes: 1, CpusPerTask: 3}}, noCPUs},
-		{"too much memory", false, &request{Asked: &shape{MemoryMib: new(uint64(4001))}}, noMemory},
-		{"a GPU that the job lacks", false, &request{Asked: &shape{Gres: new("gpu:1")}}, noGres},
+		{"own -c that does not fit", &request{Asked: &shape{Tasks: 2, MinNodes: 1, CpusPerTask: 3}}, noCPUs},
+		{"too much memory", &request{Asked: &shape{MemoryMib: new(uint64(4001))}}, noMemory},
+		{"a GPU that the job lacks", &request{Asked: &shape{Gres: new("gpu:1")}}, noGres},
 	} {
-		if got, _ := place(job(4, "", test.strict), test.request); got != test.want && !strings.HasPrefix(got, test.want+": ") {
+		if got, _ := place(job(4, ""), test.request); got != test.want && !strings.HasPrefix(got, test.want+": ") {
 			t.Errorf("%s: %s, want %s", test.name, got, test.want)
 		}
 	}
@@ -126,7 +123,7 @@ func TestGPUs(t *testing.T) {
 		{&shape{GresPerStep: "gpu:2", TasksPerGpu: 2}, nil, "n0:[0 1]/4g[0] n1:[2 3]/4g[0]"},
 		{&shape{Tasks: 2, GresPerTask: "gpu:4"}, nil, noGres},
 	} {
-		got, _ := place(job(2, "gpu:a100:2,gpu:v100:1,nic:1", true), &request{Asked: test.asked, Inherited: test.inherited})
+		got, _ := place(job(2, "gpu:a100:2,gpu:v100:1,nic:1"), &request{Asked: test.asked, Inherited: test.inherited})
 		if got != test.want && !strings.HasPrefix(got, test.want+": ") {
 			t.Errorf("%v in %v: %s, want %s", test.asked, test.inherited, got, test.want)
 		}
@@ -137,23 +134,21 @@ func TestStepsSideBySide(t *testing.T) {
 	one := &shape{Tasks: 1, MinNodes: 1}
 	for _, test := range []struct {
 		name    string
-		strict  bool
 		request *request
 		want    []string
 	}{
-		{"plain steps spread and overlap", false, &request{Asked: one}, []string{"n0:[0]/4", "n1:[0]/4", "n0:[0]/4"}},
-		{"plain steps wait in strict mode", true, &request{Asked: one}, []string{"n0:[0]/4", "n1:[0]/4", "waits"}},
-		{"--overlap never waits", true, &request{Asked: one, Overlap: true}, []string{"n0:[0]/4", "n1:[0]/4", "n0:[0]/4"}},
+		{"plain steps wait", &request{Asked: one}, []string{"n0:[0]/4", "n1:[0]/4", "waits"}},
+		{"--overlap never waits", &request{Asked: one, Overlap: true}, []string{"n0:[0]/4", "n1:[0]/4", "n0:[0]/4"}},
 		{
-			"exact steps wait for CPUs", false, &request{Asked: &shape{Tasks: 1, CpusPerTask: 3}, Exact: true},
+			"exact steps wait for CPUs", &request{Asked: &shape{Tasks: 1, CpusPerTask: 3}, Exact: true},
 			[]string{"n0:[0]/3", "n1:[0]/3", "waits"},
 		},
 		{
-			"exact steps wait for memory", false, &request{Asked: &shape{Tasks: 1, MemoryMib: new(uint64(3000))}, Exact: true},
+			"exact steps wait for memory", &request{Asked: &shape{Tasks: 1, MemoryMib: new(uint64(3000))}, Exact: true},
 			[]string{"n0:[0]/1", "n1:[0]/1", "waits"},
 		},
 	} {
-		p := job(2, "", test.strict)
+		p := job(2, "")
 		var first []Part
 		for i, want := range test.want {
 			got, parts := place(p, test.request)
@@ -172,7 +167,7 @@ func TestStepsSideBySide(t *testing.T) {
 }
 
 func TestWholeCores(t *testing.T) {
-	p := NewPool([]Node{{Name: "n0", Resources: core.Resources{CPUs: 8}, ThreadsPerCore: 2}}, false)
+	p := NewPool([]Node{{Name: "n0", Resources: core.Resources{CPUs: 8}, ThreadsPerCore: 2}})
 	_, _ = place(p, &request{Asked: &shape{Tasks: 1}, Exact: true})
 	_, parts := place(p, &request{Asked: &shape{Tasks: 2}, Exact: true, ThreadsPerCore: 1})
 	if len(parts) != 1 || !slices.Equal(parts[0].CPUs, []uint32{2, 3, 4, 5}) {
@@ -186,7 +181,7 @@ func TestWholeCores(t *testing.T) {
 // TestRandomStepsShareNothing places and releases random exact steps.
 func TestCPUsPerGPUCountWholeCores(t *testing.T) {
 	for threads, want := range map[uint32]string{0: "n0:[0]/2g[0]", 1: "n0:[0]/4g[0]"} {
-		p := NewPool([]Node{{Name: "n0", Resources: core.Resources{CPUs: 8, Gres: "gpu:1"}, ThreadsPerCore: 2}}, true)
+		p := NewPool([]Node{{Name: "n0", Resources: core.Resources{CPUs: 8, Gres: "gpu:1"}, ThreadsPerCore: 2}})
 		if got, _ := place(p, &request{Asked: &shape{Tasks: 1}, Inherited: &shape{CpusPerGpu: 2}, ThreadsPerCore: threads}); got != want {
 			t.Errorf("%d threads per core: %s, want %s", threads, got, want)
 		}

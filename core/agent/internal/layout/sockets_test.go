@@ -17,13 +17,13 @@ const (
 )
 
 // onSockets returns the pool of one node with two threads per core, and so many of the job's CPUs on each socket.
-func onSockets(strict bool, gres core.Gres, cpus ...int) *Pool {
+func onSockets(gres core.Gres, cpus ...int) *Pool {
 	node := Node{Name: "n0", ThreadsPerCore: 2}
 	for socket, count := range cpus {
 		node.Sockets = append(node.Sockets, slices.Repeat([]uint32{uint32(socket)}, count)...)
 	}
 	node.Resources = core.Resources{CPUs: uint32(len(node.Sockets)), Gres: gres}
-	return NewPool([]Node{node}, strict)
+	return NewPool([]Node{node})
 }
 
 func sized(tasks, cpusPerTask uint32) *shape { return &shape{Tasks: tasks, CpusPerTask: cpusPerTask} }
@@ -70,7 +70,7 @@ func TestStepsTakeCoresFromSocketsAsInSlurm(t *testing.T) {
 		{options: "-n2 -c4", request: &request{Asked: sized(2, 4)}, firstBusy: true, want: "0.1 0.2 1.0 1.1"},
 		{options: "-n1 -c8", request: &request{Asked: sized(1, 8)}, firstBusy: true, want: "0.1 0.2 0.3 1.0"},
 	} {
-		p := onSockets(true, "", 8, 8)
+		p := onSockets("", 8, 8)
 		if test.firstBusy {
 			place(p, &request{Asked: sized(1, 2)})
 		}
@@ -81,7 +81,7 @@ func TestStepsTakeCoresFromSocketsAsInSlurm(t *testing.T) {
 }
 
 func TestIdleCPUsComeBeforeTheNextSocket(t *testing.T) {
-	p := onSockets(false, "", 8, 8)
+	p := onSockets("", 8, 8)
 	place(p, &request{Asked: sized(1, 8)})
 	if got, want := placeCores(p, &request{Asked: sized(2, 2)}), "1.0 1.1"; got != want {
 		t.Errorf("beside a step on the first socket: %s, want %s", got, want)
@@ -91,7 +91,7 @@ func TestIdleCPUsComeBeforeTheNextSocket(t *testing.T) {
 func TestStepWithSomeOfTheGPUsStaysPacked(t *testing.T) {
 	for gres, want := range map[string]string{"gpu:2": "0.0 0.1", "gpu:4": "0.0 1.0"} {
 		asked := &shape{Tasks: 2, CpusPerTask: 2, Gres: &gres}
-		if got := placeCores(onSockets(true, "gpu:4", 8, 8), &request{Asked: asked}); got != want {
+		if got := placeCores(onSockets("gpu:4", 8, 8), &request{Asked: asked}); got != want {
 			t.Errorf("%s of 4: %s, want %s", gres, got, want)
 		}
 	}
@@ -100,7 +100,7 @@ func TestStepWithSomeOfTheGPUsStaysPacked(t *testing.T) {
 func TestStepsOnUnevenSocketsNeverOverlapAndKeepWholeCores(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		p := onSockets(true, "", random.IntN(9), 1+random.IntN(9), random.IntN(9))
+		p := onSockets("", random.IntN(9), 1+random.IntN(9), random.IntN(9))
 		taken := map[uint32]bool{}
 		for range 8 {
 			r := &request{

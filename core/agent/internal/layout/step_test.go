@@ -24,8 +24,7 @@ func TestPartsGetDifferentNodes(t *testing.T) {
 		{[]*request{{}, {Exclude: []string{"n1", "n2"}}}, "0:n1[0] 1:n0[1]"},
 		{[]*request{tasks(5), tasks(5)}, errNodesTaken.Error()},
 	} {
-		for _, strict := range []bool{false, true} {
-			s, err := admitIn(job(3, "", strict), test.requests...)
+			s, err := admitIn(job(3, ""), test.requests...)
 			got := []string{fmt.Sprint(err)}
 			if err == nil {
 				got = nil
@@ -34,9 +33,8 @@ func TestPartsGetDifferentNodes(t *testing.T) {
 				}
 			}
 			if strings.Join(got, " ") != test.want {
-				t.Errorf("%v, strict %v: %v, want %s", test.requests, strict, got, test.want)
+				t.Errorf("%v: %v, want %s", test.requests, got, test.want)
 			}
-		}
 	}
 }
 

@@ -76,7 +76,7 @@ func startTask(t *testing.T, job cgroupfs.Job, in cgroupfs.Dir) *exec.Cmd {
 	return task
 }
 
-func TestStepsProcessesEndWithItsConnectionUnlessTheyAreLeft(t *testing.T) {
+func TestStepsProcessesEndWithItsConnection(t *testing.T) {
 	server, job := serveNewJob(t, uint32(os.Getuid()), Limit(1))
 	first, second := lease(t, job, 1), lease(t, job, 2)
 	left, killed := startTask(t, job, first.Task(0)), startTask(t, job, second.Task(1))
@@ -84,8 +84,8 @@ func TestStepsProcessesEndWithItsConnectionUnlessTheyAreLeft(t *testing.T) {
 	if want := []int{left.Process.Pid, killed.Process.Pid}; !slices.Equal(tasks, slices.Sorted(slices.Values(want))) {
 		t.Errorf("the tasks are %v, want %v", tasks, want)
 	}
-	first.Close(true)
-	second.Close(false)
+	defer first.Close()
+	second.Close()
 	if err := killed.Wait(); err == nil {
 		t.Error("the task has ended by itself")
 	}

@@ -26,7 +26,7 @@ func (p Program) Populated(t *testing.T) *FakeAPI {
 
 // WithNodeStates returns a controller with a node in each of the states mixed (n1), drained (n2), idle (n3 and the
 // smaller n10), down (n4), reserved (n5), under maintenance (n6) and completing (n7).
-func (p Program) WithNodeStates(t *testing.T, strict bool) *FakeAPI {
+func (p Program) WithNodeStates(t *testing.T) *FakeAPI {
 	f := p.Populated(t)
 	f.Nodes[0].Capacity.Gres, f.Nodes[0].Allocated.Gres = "gpu:a100:4,nic:1", "gpu:a100:1"
 	f.Nodes[1].DrainReason = "fan|disk\n"
@@ -39,12 +39,11 @@ func (p Program) WithNodeStates(t *testing.T, strict bool) *FakeAPI {
 	period := fmt.Sprintf(`"start": %q, "end": %q`,
 		Now.Format(time.RFC3339), Now.Add(time.Hour).Format(time.RFC3339))
 	f.Spec = fmt.Appendf(nil, `{
-		"slurm": {"strict": %t},
 		"partitions": [{"name": "long_running", "nodes": "n1", "max_time": "48h"}, {"name": "main", "default": true}],
 		"reservations": [
-			{"name": "class", "nodes": "n5", "users": ["ann"], %s}, {"name": "repair", "nodes": "n6", "maintenance": true, %[2]s}
+			{"name": "class", "nodes": "n5", "users": ["ann"], %s}, {"name": "repair", "nodes": "n6", "maintenance": true, %[1]s}
 		]
-	}`, strict, period)
+	}`, period)
 	return f
 }
 

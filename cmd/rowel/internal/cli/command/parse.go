@@ -180,10 +180,11 @@ func (l *Line) takeOption(flags []cli.Flag, words []string) ([]string, error) {
 }
 
 // findByPrefix returns the flag with that name, or else the one whose long name starts with it, or nil.
-// An ambiguous prefix is an error.
+// An ambiguous prefix is an error. A letter that begins no single long name stands for the short option.
 func (l *Line) findByPrefix(flags []cli.Flag, name string) (cli.Flag, error) {
-	if flag := findFlag(flags, name); flag != nil {
-		return flag, nil
+	exact := findFlag(flags, name)
+	if exact != nil && (len(name) > 1 || namesOf(exact)[0] == name) {
+		return exact, nil
 	}
 	var names []string
 	var owners []cli.Flag
@@ -195,14 +196,25 @@ func (l *Line) findByPrefix(flags []cli.Flag, name string) (cli.Flag, error) {
 		}
 	}
 	found := batch.Complete(name, names)
+	isRefused := func(i int) bool {
+		_, refused := owners[i].(*refusedFlag)
+		return refused
+	}
+	if accepted := slices.DeleteFunc(slices.Clone(found), isRefused); len(accepted) > 0 {
+		found = accepted // what the command refuses is not meant
+	}
 	for _, i := range found {
-		if owners[i] != owners[found[0]] {
+		switch {
+		case owners[i] == owners[found[0]]:
+		case exact != nil:
+			return exact, nil
+		default:
 			return nil,
 				UsageErrorf(`%sambiguous option "--%.80s": use --%s or --%s`, l.errorPrefix(), name, names[found[0]], names[i])
 		}
 	}
 	if len(found) == 0 {
-		return nil, nil
+		return exact, nil
 	}
 	return owners[found[0]], nil
 }

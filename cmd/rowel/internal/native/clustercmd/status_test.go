@@ -13,7 +13,6 @@ func TestStatusPrintsClusterPolicyAndMembers(t *testing.T) {
 Controller  ctl-1, version v1.0.0: live ok, ready ok
 Raft        leader, term 3, applied 119 of 120, snapshot at 100
 Leader      ctl-1
-Mode        non-strict
 Policy      backfill@1.0.0 (0123456789ab): 42 cycles, the last took 1.23ms; 1 failures, 1 fallbacks, circuit breaker closed; last fault: missed its deadline of 5s
 Jobs        2 PENDING, 1 RUNNING, 5 COMPLETED
 Nodes       1 IDLE, 1 DOWN

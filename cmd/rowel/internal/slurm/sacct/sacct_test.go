@@ -49,30 +49,26 @@ func TestSacctPrintsFields(t *testing.T) {
 
 func TestSacctSelectsJobs(t *testing.T) {
 	// The fake controller applies no filter, so these are the command's own.
-	for options, want := range map[string][2]string{ // by default, and in strict mode
-		"-s R":                            {"7", "7 20"},
-		"-s F":                            {"13", ""},
-		"-s F -S now-1hour":               {"13", ""},
-		"-s F -S now-1hour -E now":        {"13", "13"},
-		"-s PD -S now-90minutes":          {"12", "7 20"},
-		"-s RESIZING":                     {"", ""},
-		"-S now-3hours -E now-90minutes":  {"7 20 13 12", "7 20"},
-		"-j 7,12 -c":                      {"13", "13"},
-		"-j 7,12,20 -C nvme,ib -W key":    {"7", "7"},
-		"-j 7,12,20 -C nvme,ssd":          {"", ""},
-		"-j 7,12,20 -I 9-1k -R resources": {"12", "12"},
-		"-j 7,12,20 -i 1 -F SchedMain":    {"13", "13"},
-		"-j 7,12,20 -k 60 -K 2:00:00":     {"7 20", "7 20"},
-		"-j 7,12,20 -u 1234567,bob":       {"20 13 12", "20 13 12"},
-		"-j 7,12,20 -g 101":               {"", ""},
+	for options, want := range map[string]string{
+		"-s R":                            "7 20",
+		"-s F":                            "",
+		"-s F -S now-1hour":               "",
+		"-s F -S now-1hour -E now":        "13",
+		"-s PD -S now-90minutes":          "7 20",
+		"-s RESIZING":                     "",
+		"-S now-3hours -E now-90minutes":  "7 20",
+		"-j 7,12 -c":                      "13",
+		"-j 7,12,20 -C nvme,ib -W key":    "7",
+		"-j 7,12,20 -C nvme,ssd":          "",
+		"-j 7,12,20 -I 9-1k -R resources": "12",
+		"-j 7,12,20 -i 1 -F SchedMain":    "13",
+		"-j 7,12,20 -k 60 -K 2:00:00":     "7 20",
+		"-j 7,12,20 -u 1234567,bob":       "20 13 12",
+		"-j 7,12,20 -g 101":               "",
 	} {
-		for i, spec := range []string{`{}`, `{"slurm": {"strict": true}}`} {
-			f := rowel.Accounted(t)
-			f.Spec = []byte(spec)
-			out := f.Run(t, strings.Fields("sacct -anX -o jobidraw "+options)...).OK(t)
-			if got := strings.Join(strings.Fields(out), " "); got != want[i] {
-				t.Errorf("sacct %s with %s: got %q, want %q", options, spec, got, want[i])
-			}
+		out := rowel.Accounted(t).Run(t, strings.Fields("sacct -anX -o jobidraw "+options)...).OK(t)
+		if got := strings.Join(strings.Fields(out), " "); got != want {
+			t.Errorf("sacct %s: got %q, want %q", options, got, want)
 		}
 	}
 	f := rowel.Accounted(t)

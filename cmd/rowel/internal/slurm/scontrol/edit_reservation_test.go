@@ -104,13 +104,11 @@ func TestPartsOfNodesAreNotReservedTwice(t *testing.T) {
 	}
 }
 
-func TestStrictModeRefusesCoresAsSlurmDoes(t *testing.T) {
-	for _, strict := range []bool{false, true} {
+func TestReservationRefusesCoresAsSlurmDoes(t *testing.T) {
 		b := sizedSite()
-		b.spec.Slurm.Strict = strict
 		for _, step := range []struct {
 			name, line string
-			refused    bool // in strict mode
+			refused    bool
 		}{
 			{"down", "Users=root Start=18:00 Duration=60 Nodes=n4 Flags=MAINT", false},
 			{"into", "Users=daemon Start=now Duration=600 Nodes=n4 CoreCnt=2", false},
@@ -121,9 +119,8 @@ func TestStrictModeRefusesCoresAsSlurmDoes(t *testing.T) {
 		} {
 			next := &booking{inventory: b.inventory, jobs: b.jobs}
 			next.before, _ = b.takeOut(step.name)
-			if err := next.book(step.name, assignments(step.line)); (err != nil) != (strict && step.refused) {
-				t.Errorf("strict=%v, %s: %v", strict, step.line, err)
+			if err := next.book(step.name, assignments(step.line)); (err != nil) != step.refused {
+				t.Errorf("%s: %v", step.line, err)
 			}
 		}
-	}
 }

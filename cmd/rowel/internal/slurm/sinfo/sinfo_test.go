@@ -9,7 +9,7 @@ import (
 )
 
 func TestSinfoGroupsNodes(t *testing.T) {
-	f := rowel.WithNodeStates(t, false)
+	f := rowel.WithNodeStates(t)
 	f.WantOutput(t, "sinfo", `PARTITION    AVAIL  TIMELIMIT  NODES  STATE NODELIST
 long_running    up 2-00:00:00      1    mix n1
 main*           up   infinite      1  maint n6
@@ -47,20 +47,19 @@ main*           up   infinite      2   idle n[3,10]
 	f.WantOutput(t, "sinfo -M all", "CLUSTER: rowel\nNODELIST\nn1\n")
 }
 
-func TestSinfoFollowsSlurmInStrictMode(t *testing.T) {
-	for options, want := range map[string][2]string{ // by default, and in strict mode
-		"-n n3,n10 -o %N/%c":    {"n3/64\nn10/8\n", "n[3,10]/8+\n"},
-		"-n n3,n10 -o %N/%c -e": {"n3/64\nn10/8\n", "n3/64\nn10/8\n"},
-		"-t idle -o %N":         {"n[3,5-6,10]\n", "n[2-3,5-6,10]\n"},
-		"-t alloc -o %N":        {"", "n[1,7]\n"},
+func TestSinfoMergesSizesAndSelectsBaseStates(t *testing.T) {
+	for options, want := range map[string]string{
+		"-n n3,n10 -o %N/%c":    "n[3,10]/8+\n",
+		"-n n3,n10 -o %N/%c -e": "n3/64\nn10/8\n",
+		"-t idle -o %N":         "n[2-3,5-6,10]\n",
+		"-t alloc -o %N":        "n[1,7]\n",
 	} {
-		rowel.WithNodeStates(t, false).WantOutput(t, "sinfo -h "+options, want[0])
-		rowel.WithNodeStates(t, true).WantOutput(t, "sinfo -h "+options, want[1])
+		rowel.WithNodeStates(t).WantOutput(t, "sinfo -h "+options, want)
 	}
 }
 
 func TestSinfoPrintsJSON(t *testing.T) {
-	rowel.WithNodeStates(t, true).WantJSON(t, "sinfo --json -p main -n n2,n3", map[string]any{
+	rowel.WithNodeStates(t).WantJSON(t, "sinfo --json -p main -n n2,n3", map[string]any{
 		"sinfo.0.node.state.1": "DRAIN", "sinfo.0.reason.description": "fan|disk\n", "sinfo.0.cpus.other": 64.0,
 		"sinfo.1.nodes.nodes.0": "n3", "sinfo.1.partition.name": "main", "sinfo.1.cpus.load.maximum": 50.0,
 		"sinfo.1.memory.free.minimum.number": 700.0,
@@ -105,7 +104,7 @@ func TestSinfoAnswersTools(t *testing.T) {
 
 // The allocation bank sbank passes its cluster's name.
 func TestSinfoIgnoresArguments(t *testing.T) {
-	got := rowel.WithNodeStates(t, false).Run(t, strings.Fields("sinfo -h -n n10 -o %c site")...)
+	got := rowel.WithNodeStates(t).Run(t, strings.Fields("sinfo -h -n n10 -o %c site")...)
 	if got.Code != 0 || got.Stdout != "8\n" || !strings.Contains(got.Stderr, `"site" is ignored`) {
 		t.Errorf("got %+v", got)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/rowelhq/rowel/core/cluster"
 )
 
-func TestStrictModeShowsEligibleJobsWithoutTheBase(t *testing.T) {
+func TestSprioShowsEligibleJobsWithoutTheBase(t *testing.T) {
 	now := time.Now()
 	of := func(priority uint32, terms core.Terms, held core.Hold) row {
 		job := &core.Job{Priority: priority, Held: held, Spec: &core.JobSpec{Terms: &terms}}

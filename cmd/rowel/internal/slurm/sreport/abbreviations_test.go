@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/abbrev/abbrevtest"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/abbrevtest"
 )
 
 func TestReleasedAbbreviationsKeepTheirMeaning(t *testing.T) {

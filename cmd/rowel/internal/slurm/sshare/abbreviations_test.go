@@ -3,7 +3,7 @@ package sshare
 import (
 	"testing"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/abbrev/abbrevtest"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/abbrevtest"
 )
 
 func TestReleasedAbbreviationsKeepTheirMeaning(t *testing.T) {

@@ -3,7 +3,7 @@ package sstat
 import (
 	"testing"
 
-	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/abbrev/abbrevtest"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/abbrevtest"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/acctfields"
 )
 

@@ -54,7 +54,7 @@ func TestRecordsPrintAsInSlurm(t *testing.T) {
 		t.Fatal(err)
 	}
 	values := map[string]func(view.Record) string{}
-	for _, field := range (&acctfields.Options{Strict: true, Now: time.Unix(1<<32, 0)}).Fields() {
+	for _, field := range (&acctfields.Options{Now: time.Unix(1<<32, 0)}).Fields() {
 		values[field.Name] = field.Value
 	}
 	var got strings.Builder
