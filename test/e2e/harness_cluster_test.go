@@ -19,7 +19,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	api "github.com/rowelhq/rowel/core/api/client"
-	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -32,6 +31,7 @@ type cluster struct {
 	client   *api.Client
 	secure   *authority // nil: insecure = true
 	binary   string     // that the daemons run; empty: the one under test
+	peers    []string   // the controllers' Raft addresses; nil: free ones
 
 	variables []string // added to the environment of commands; t.Setenv would keep a test from being parallel
 }
@@ -64,14 +64,14 @@ func (c *cluster) form(controllers int, raft, extra string, disks ...*disk) *clu
 	t := c.t
 	t.Helper()
 	ports := freePorts(t, 4*controllers)
-	var peers []string
-	for i := range controllers {
+	peers := c.peers
+	for i := len(peers); i < controllers; i++ {
 		peers = append(peers, ports[4*i+1])
 	}
 	for i := range controllers {
 		r := &replica{
 			name: fmt.Sprintf("ctl-%d", i+1),
-			api:  ports[4*i], raft: ports[4*i+1], probes: ports[4*i+2], metrics: ports[4*i+3],
+			api:  ports[4*i], raft: peers[i], probes: ports[4*i+2], metrics: ports[4*i+3],
 			options: c.secure.options(),
 		}
 		r.data = filepath.Join(c.dir, r.name)
@@ -132,8 +132,7 @@ func (c *cluster) addresses() []string {
 // addAgent starts an agent that says it has so many CPUs, with more settings of its block.
 func (c *cluster) addAgent(name string, cpus int, settings ...string) *process {
 	c.t.Helper()
-	hasSocket := strings.Contains(strings.Join(settings, "\n"), "socket =")
-	if !hasSocket && !testenv.IsFirstRelease(c.binary) { // 0.1.0 has neither the key nor the socket
+	if !strings.Contains(strings.Join(settings, "\n"), "socket =") {
 		settings = append([]string{`socket = "none"`}, settings...) // first, as settings may open other blocks
 	}
 	if !strings.Contains(strings.Join(settings, "\n"), "kill_wait") {

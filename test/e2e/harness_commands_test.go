@@ -93,6 +93,9 @@ func (c *cluster) member(code int, args ...string) string {
 	return stdout + stderr
 }
 
+// queueInfeasible is the block of a specification with which a job that no node can run waits.
+const queueInfeasible = "jobs { refuse_infeasible = false }\n"
+
 // applySpec replaces the specification with a default partition and further blocks.
 func (c *cluster) applySpec(blocks string) {
 	c.t.Helper()

@@ -3,6 +3,7 @@ package e2e
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -66,6 +67,18 @@ func (c *cluster) cancel(ids ...core.JobID) {
 		if err != nil {
 			c.t.Fatalf("cancel job %d: %v", ids[i], err)
 		}
+	}
+}
+
+// setTimeLimit changes the time limit of a job through the API, which does not round it to minutes.
+func (c *cluster) setTimeLimit(id core.JobID, limit time.Duration) {
+	c.t.Helper()
+	done, err := c.client.Update(c.t.Context(), core.JobSelection{Refs: []core.JobRef{{ID: id}}}, core.JobChanges{TimeLimit: &limit})
+	if err == nil {
+		err = errors.Join(done.Errors...)
+	}
+	if err != nil {
+		c.t.Fatalf("change the time limit of job %d: %v", id, err)
 	}
 }
 

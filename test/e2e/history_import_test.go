@@ -94,7 +94,7 @@ func TestHistoryImportReachesEveryController(t *testing.T) {
 	absent.start()
 	eventually(t, hangTimeout, "the absent controller is back", absent.ready)
 	leader.kill()
-	succeed(t, importer("--yes", "--patience", hangTimeout.String()))
+	succeed(t, importer("--yes", "--retry-timeout", hangTimeout.String()))
 
 	if err := os.RemoveAll(leader.data); err != nil {
 		t.Fatal(err)

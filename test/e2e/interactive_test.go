@@ -57,7 +57,7 @@ func TestInteractiveSession(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, "")
 	agent := c.addAgent("n1", 2, `control_groups = "off"`)
-	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", "slurm {\n strict = true\n use_interactive_step = true\n}\n", 0o644))
+	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", "slurm {\n use_interactive_step = true\n}\n", 0o644))
 	c.awaitSlurmSettings()
 	c.rowel("slurm-links", c.dir+"/bin")
 	writeFile(t, c.dir, ".bashrc", `PS1='${SLURMD_NODENAME:-login}:$?>'`, 0o644)

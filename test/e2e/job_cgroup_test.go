@@ -90,7 +90,6 @@ func TestProcessThatLeavesItsSessionEndsWithItsStep(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 1)
-	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", "slurm {\n  strict = true\n}\n", 0o644))
 	writeFile(t, c.dir, "task", `setsid sh -c 'echo $$ > pid; exec sleep 600' > /dev/null 2>&1 < /dev/null &
 		until test -s pid; do sleep 0.05; done`, 0o644)
 	id := c.submit(c.script("step", rowel+" run sh task; touch ended; "+untilFile("exit")))[0]

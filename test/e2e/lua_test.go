@@ -98,7 +98,7 @@ func checkJobDescAgainstSlurm(t *testing.T, c *cluster, rule string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", `partition "main" {}`+"\nslurm { strict = true }", 0o644))
+	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", `partition "main" {}`, 0o644))
 	c.rowel("plugin", "activate", rule, "--file", script, "--config", writeFile(t, c.dir, "a.json", `{"slurm_version": "22.05"}`, 0o644))
 	writeFile(t, c.dir, "job.sh", "#!/bin/sh\ntrue\n", 0o644)
 	byName := func(text string) map[string]string {

@@ -19,10 +19,7 @@ import (
 // the release's commands with this build's daemons. The last two must give the exit status and output of the first.
 func TestReleasedManual(t *testing.T) {
 	t.Parallel()
-	release := testenv.Releases()[len(testenv.Releases())-1]
-	if !slices.Contains(testenv.ChosenReleases(t), release) {
-		return
-	}
+	release := testenv.LastRelease()
 	testenv.Root(t, "follow the manual as an administrator")
 	tree, released := release.Tree(t), release.Binary(t)
 	for _, page := range append(manualPages(t, tree), "../testdata/scripted.md") {

@@ -88,7 +88,7 @@ func newManualShell(t *testing.T, examples []manualExample, with manualVersions)
 	return s
 }
 
-// newManualCluster starts a controller with TLS in strict mode, and the nodes n1 to n4 with 8 CPUs, 8 GiB and 2 GPUs each.
+// newManualCluster starts a controller with TLS, and the nodes n1 to n4 with 8 CPUs, 8 GiB and 2 GPUs each.
 // Their kernel logs are the files NODE.log in kernelLogs. It returns the address of the controller's socket.
 func newManualCluster(t *testing.T, examples []manualExample, binary, kernelLogs string) string {
 	settings := map[string]string{}
@@ -99,7 +99,10 @@ func newManualCluster(t *testing.T, examples []manualExample, binary, kernelLogs
 	}
 	c := &cluster{t: t, dir: t.TempDir(), secure: newAuthority(t), binary: binary}
 	c.secure.signs = true
-	c.form(1, "", "bootstrap { strict = true }\n"+settings["controller"])
+	if binary != rowel { // the last release's manual describes its strict mode
+		settings["controller"] += "\nbootstrap { strict = true }\n"
+	}
+	c.form(1, "", settings["controller"])
 	c.secure.signs = false
 	settings["agent"] += fmt.Sprintf("\ncommand \"rowel-dmesg\" { argv = [%q] }\n", writeFile(t, kernelLogs, "dmesg", kernelLog, 0o755))
 	for _, name := range []string{"n1", "n2", "n3", "n4"} {

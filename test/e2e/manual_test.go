@@ -11,7 +11,7 @@ import (
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
-// TestManualExamples follows each page of the manual from top to bottom, on a new cluster in strict mode.
+// TestManualExamples follows each page of the manual from top to bottom, on a new cluster.
 // test/README.md describes the blocks and markers. test/structure checks that all HCL is valid.
 func TestManualExamples(t *testing.T) {
 	t.Parallel()

@@ -20,7 +20,7 @@ func TestStepsFollowUnequalShares(t *testing.T) {
 		rowel+" run sh -c 'echo $SLURM_PROCID $SLURMD_NODENAME'")
 	job.Spec.Tasks, job.Spec.MaxNodes, job.Spec.Output = 4, 4, "out"
 	ended, lines := c.outputOf(job)
-	want := []string{"0 n9", "1 n10", "2 n10", "3 n10", "n9 n9,n10 1,3"}
+	want := []string{"0 n9", "1 n10", "2 n10", "3 n10", "n9 n[9-10] 1,3"}
 	if !slices.Equal(lines, want) || ended.State != core.JobCompleted {
 		t.Errorf("the job ended %s with output %q, want %q", ended.State, lines, want)
 	}
@@ -83,14 +83,11 @@ func TestZeroMemoryNeverGetsTheDefault(t *testing.T) {
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
 	all := c.node("n1").Capacity.MemoryMiB
-	for strict, want := range map[bool]uint64{false: 0, true: all} {
-		spec := fmt.Sprintf("partition \"main\" {\n mem_per_cpu_mib = 50\n}\nslurm {\n strict = %v\n}\n", strict)
-		c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", spec, 0o644))
-		job := c.script("all", "true")
-		job.Options = []string{"mem"}
-		ended := c.finish(c.submit(job)[0], hangTimeout)
-		if got := ended.Placements[0].MemoryMiB; got != want || ended.Spec.Requeue != strict {
-			t.Errorf("strict %v: the job held %d MiB, want %d; requeue %v", strict, got, want, ended.Spec.Requeue)
-		}
+	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", `partition "main" { mem_per_cpu_mib = 50 }`, 0o644))
+	job := c.script("all", "true")
+	job.Options = []string{"mem"}
+	ended := c.finish(c.submit(job)[0], hangTimeout)
+	if got := ended.Placements[0].MemoryMiB; got != all || !ended.Spec.Requeue {
+		t.Errorf("the job held %d MiB, want %d; requeue %v", got, all, ended.Spec.Requeue)
 	}
 }

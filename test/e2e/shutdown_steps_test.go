@@ -65,24 +65,16 @@ func TestShutdownSparesNoJobThatHasNoTasksThere(t *testing.T) {
 	c.awaitFile("over", "shutting down", 1)
 }
 
-// In strict mode srun passes on the 0 of tasks that have handled the signal of a cancellation.
+// The tasks handle the signal and exit 0.
 func TestStepThatANodeFailureEndsIsNoSuccess(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "")
-	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", "slurm {\n strict = true\n}\n", 0o644))
 	c.addAgent("n1", 4)
 	c.addAgent("n2", 4)
 	writeFile(t, c.dir, "task", `trap 'exit 0' TERM; echo up >>up; while [ -e up ]; do sleep 0.05; done`, 0o644)
-	cancelled, id := c.startClient("cancelled", "srun", "-N2", "--mem=10", "sh", "task")
-	c.awaitFile("up", "up", 2)
-	c.rowel("scancel", id.String())
-	if err := cancelled.Wait(); err != nil {
-		t.Errorf("after a cancellation: %v", err)
-	}
-
 	wide, _ := c.startClient("wide", "srun", "-N2", "--mem=10", "sh", "task")
 	elsewhere, _ := c.startClient("elsewhere", "salloc", "-N2", "--mem=10", rowel, "srun", "-N1", "-n1", "-wn1", "sh", "task")
-	c.awaitFile("up", "up", 5)
+	c.awaitFile("up", "up", 3)
 	c.rowel("agent", "--shutdown", "--config", filepath.Join(c.dir, "n2.hcl"))
 	if err := wide.Wait(); err == nil {
 		t.Error("srun has succeeded")

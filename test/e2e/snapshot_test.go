@@ -23,6 +23,7 @@ func TestStateIsRestoredOnARunningCluster(t *testing.T) {
 	mark := func(name string) string { return "echo ran >> " + filepath.Join(marks, name) + "\n" }
 	until := filepath.Join(marks, "go")
 	waits := "until [ -e " + until + " ]; do sleep 0.05; done"
+	c.applySpec(queueInfeasible)
 	huge := func(name string) core.Submission {
 		job := c.script(name, mark(name))
 		job.Spec.CPUsPerTask = 64 // more than the node has: it stays queued

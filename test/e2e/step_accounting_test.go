@@ -57,16 +57,15 @@ func TestStepsAreListedMeasuredSignalledAndCancelled(t *testing.T) {
 	c.rowel("scancel", "1.1") // finished already
 }
 
-func TestJobWithoutStepsIsOneLineOfSacctUnlessStrict(t *testing.T) {
+func TestSacctListsTheScriptOfAJobWithoutSteps(t *testing.T) {
 	t.Parallel()
 	c, job := gang(t, 1, 1, 1, "touch up; sleep 300")
 	id := c.submit(job)[0]
 	c.waitForFile("up")
 	c.rowel("scancel", "1.batch")
 	c.finish(id, hangTimeout)
-	c.wantLines("sacct -nP -j 1 -o jobid", "1")
+	c.wantLines("sacct -nP -j 1 -o jobid", "1 1.batch")
 	c.wantLines("sacct -nP -j 1.batch -o jobid,state,exitcode", "1.batch|CANCELLED|0:15")
-	c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", "slurm {\n strict = true\n}\n", 0o644))
 	c.rowel("run", "true")
 	c.finish(2, hangTimeout)
 	c.wantLines("sacct -nP -j 1,2 -o jobid", "1 1.batch 2 2.0")
@@ -120,8 +119,8 @@ func TestStepsDuringAnOutageReachEveryController(t *testing.T) {
 	if got := c.rowel("sacct", "-nP", "-j", "1", "-o", "jobid,jobname,state"); got != want {
 		t.Errorf("sacct:\n%swant\n%s", got, want)
 	}
-	if got := c.rowel("sacct", "-nP", "-j", "1", "-o", "state"); got != "COMPLETED\n" {
-		t.Errorf("sacct without an ID column: %q, want the job's line only", got)
+	if got := c.rowel("sacct", "-nP", "-j", "1", "-o", "state"); got != strings.Repeat("COMPLETED\n", 4)+"FAILED\n" {
+		t.Errorf("sacct without an ID column: %q, want the same lines", got)
 	}
 	for _, r := range c.replicas {
 		eventually(t, hangTimeout, r.name+" has the steps", func() bool {

@@ -6,7 +6,9 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -36,35 +38,38 @@ echo up >> up; while :; do sleep 0.05; done`
 	}
 }
 
-func TestExitCodeOfACancelledJobWhoseTasksSucceed(t *testing.T) {
+// A pipeline must not go on after tasks that have only saved a checkpoint.
+func TestSrunFailsIfItsJobIsStoppedAlthoughItsTasksSucceed(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
 	c := newCluster(t, 1, "")
 	for _, node := range []string{"n1", "n2"} {
 		c.addAgent(node, 1, `kill_wait = "1m"`)
 	}
-	job := 0
-	for _, mode := range []struct {
-		strict bool
-		want   int
-	}{{false, 1}, {true, 0}} {
-		spec := fmt.Sprintf("partition \"main\" { default = true }\nslurm { strict = %t }\n", mode.strict)
-		c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", spec, 0o644))
+	var job core.JobID
+	for _, state := range []core.JobState{core.JobCancelled, core.JobTimeout} {
 		for nodes := 1; nodes <= 2; nodes++ {
 			job++
-			task := fmt.Sprintf(`trap 'exit 0' TERM; echo up >> up%d; while :; do sleep 0.05; done`, job)
-			srun := exec.CommandContext(t.Context(), rowel, "srun", fmt.Sprint("-N", nodes), "sh", "-c", task)
+			marks := fmt.Sprint("marks", job)
+			task := fmt.Sprintf(`trap 'echo saved >> %s; exit 0' TERM; echo up >> %[1]s; while :; do sleep 0.05; done`, marks)
+			srun := exec.CommandContext(t.Context(), rowel, "srun", fmt.Sprint("-N", nodes), "--time=10", "sh", "-c", task)
 			srun.Dir, srun.Env = c.dir, append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","))
 			var stderr strings.Builder
 			srun.Stderr = &stderr
 			if err := srun.Start(); err != nil {
 				t.Fatal(err)
 			}
-			c.awaitFile(fmt.Sprint("up", job), "up", nodes)
-			c.rowel("cancel", fmt.Sprint(job))
+			c.awaitFile(marks, "up", nodes)
+			if state == core.JobCancelled {
+				c.rowel("cancel", job.String())
+			} else {
+				c.setTimeLimit(job, time.Second)
+			}
 			_ = srun.Wait() // the exit code is checked
-			if code := srun.ProcessState.ExitCode(); code != mode.want {
-				t.Errorf("strict %t, %d nodes: srun exited with %d\n%s", mode.strict, nodes, code, &stderr)
+			code, saved := srun.ProcessState.ExitCode(), strings.Count(c.contents(marks), "saved")
+			if ended := c.finish(job, hangTimeout); code != 1 || saved != nodes || ended.State != state {
+				t.Errorf("%s on %d nodes: the job ended %s, %d tasks handled the signal, and srun exited with %d\n%s",
+					state, nodes, ended.State, saved, code, &stderr)
 			}
 		}
 	}

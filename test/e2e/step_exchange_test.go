@@ -29,22 +29,14 @@ pmi finalize
 echo equal
 `
 
-// TestLargeExchangeWithOlderAgents has agents of this version and of a release from 0.4.0, each with and without direct links.
+// TestLargeExchangeWithOlderAgents has agents of this version and of the last release, each with and without direct links.
 func TestLargeExchangeWithOlderAgents(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	testenv.EachRelease(t, func(t *testing.T, release testenv.Version) {
-		if release.Level >= 6 {
-			testLargeExchange(t, release)
-		}
-	})
-}
-
-func testLargeExchange(t *testing.T, release testenv.Version) {
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 1)
 	c.addAgent("n2", 1, "direct_links = false")
-	c.binary = release.Binary(t)
+	c.binary = testenv.LastRelease().Binary(t)
 	c.addAgent("n3", 1)
 	c.addAgent("n4", 1, "direct_links = false")
 	writeFile(t, c.dir, "task", largeExchangeTask, 0o755)

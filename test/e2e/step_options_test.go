@@ -168,24 +168,22 @@ var stepCases = []stepCase{
 	},
 }
 
-var strictStepCases = []stepCase{
+// stepRuleCases show the rules that apply without any option.
+var stepRuleCases = []stepCase{
 	{"", `hold -N3; busy; busy --overlap; release`, "busy free"},
 	{"", `show SLURMD_NODENAME -wn3 -n2; show SLURM_STEP_NODELIST -n2 | uniq`, "n1 n3 n[1-2]"},
 	{"", `srun nosuch; echo $?; srun -O -n11 -l echo x | grep -c '^ 3: x'; srun -u -n1 sh -c 'test -t 1 && echo terminal'`, "2 1 terminal"},
 	{"", `srun -n1 sh -c 'sleep 60 & echo $! >pid'; await "! kill -0 $(cat pid)"; echo gone`, "gone"},
 	{"", `srun -n3 sh -c 'exit $((SLURM_PROCID == 1))' 2>&1`, "srun: error: n2: task 1: Exited with exit code 1"},
-	{"", `srun -wn2 -n1 -D /no/such pwd`, "/tmp"},
+	{"", `srun -wn2 -n1 -D /no/such pwd 2>e || echo failed; grep -cm1 /no/such e`, "failed 1"},
 }
 
 // stepCluster starts three nodes, and returns the directory of the Slurm commands.
-func stepCluster(t *testing.T, strict bool) (c *cluster, commands string) {
+func stepCluster(t *testing.T) (c *cluster, commands string) {
 	t.Helper()
 	c = newCluster(t, 1, "")
 	for i := range 3 {
 		c.addAgent(fmt.Sprint("n", i+1), 4, `gres = "gpu:2"`, `control_groups = "off"`)
-	}
-	if strict {
-		c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", "slurm {\n  strict = true\n}\n", 0o644))
 	}
 	commands = filepath.Join(c.dir, "bin")
 	c.rowel("slurm-links", commands)
@@ -208,10 +206,10 @@ var stepJob = []string{"-N3", "--ntasks-per-node=2", "--mincpus=4", "--gres=gpu:
 func TestStepOptionsHaveTheirEffect(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	for name, cases := range map[string][]stepCase{"default": stepCases, "strict": strictStepCases} {
+	for name, cases := range map[string][]stepCase{"options": stepCases, "rules": stepRuleCases} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, commands := stepCluster(t, name == "strict")
+			c, commands := stepCluster(t)
 			for _, test := range cases {
 				if got, stderr := runScript(t, c, commands, test.script, stepJob...); got != test.want {
 					t.Errorf("%s\ngot  %s\nwant %s\n%s", test.script, got, test.want, stderr)
@@ -257,7 +255,7 @@ func TestNoStepOptionIsIgnored(t *testing.T) {
 func TestSignalsReachEachTaskOnce(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	c, commands := stepCluster(t, false)
+	c, commands := stepCluster(t)
 	const script = `trap : USR2
 cat >task <<'E'
 for s in USR1 USR2 TERM; do trap "echo $s >>got" $s; done
@@ -273,6 +271,29 @@ scancel $SLURM_JOB_ID; sleep 60`
 	want := strings.Fields("TERM TERM TERM USR1 USR1 USR1 USR2 USR2 USR2")
 	if signals := sortedLines(string(log)); got != "spared" || !slices.Equal(signals, want) {
 		t.Errorf("the tasks got %v, and the script said %q\n%s", signals, got, stderr)
+	}
+}
+
+// Each task holds a directory that is named after its GPU, until every other step has started or waits.
+func TestConcurrentStepsNeverShareAGPU(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c, commands := stepCluster(t)
+	const script = `cat >task <<'E'
+mkdir gpu$CUDA_VISIBLE_DEVICES || echo shared
+echo $CUDA_VISIBLE_DEVICES >>started
+until [ -e stop ]; do sleep 0.05; done
+rmdir gpu$CUDA_VISIBLE_DEVICES
+E
+touch started errors
+for i in 1 2 3 4; do srun -n1 --gpus=1 $options sh task 2>>errors & done
+await '[ $(($(wc -l <started) + $(grep -c "step creation temporarily disabled" errors))) -ge 4 ]'
+wc -l <started; release; wc -l <started`
+	for options, want := range map[string]string{"": "1 4", "--exact --mem=10": "2 4"} {
+		got, stderr := runScript(t, c, commands, "options='"+options+"'\n"+script, "-N1", "-n4", "--gres=gpu:2", "--mem=1000")
+		if got != want {
+			t.Errorf("with %q: got %q, want %q: the steps that started at once, and in all\n%s", options, got, want, stderr)
+		}
 	}
 }
 

@@ -18,10 +18,14 @@ import (
 // TestRunStartsTasksOnEveryNodeOfAJob has a script on the first of three nodes start five tasks.
 func TestRunStartsTasksOnEveryNodeOfAJob(t *testing.T) {
 	t.Parallel()
-	c, job := gang(t, 1, 3, 5, rowel+` run -l sh -c 'echo $SLURM_LOCALID $SLURMD_NODENAME $SLURM_JOB_NODELIST $ROWEL_NODE_ADDRESSES; exit $SLURM_PROCID'`)
+	c, job := gang(t, 1, 3, 5, rowel+` run -l sh -c 'echo $SLURM_LOCALID $SLURMD_NODENAME "$SLURM_JOB_NODELIST" $ROWEL_NODE_ADDRESSES; exit $SLURM_PROCID'`)
 	ended, lines := c.outputOf(job)
-	all := " n1,n2,n3 127.0.0.1,127.0.0.1,127.0.0.1"
-	want := []string{"0: 0 n1" + all, "1: 1 n1" + all, "2: 0 n2" + all, "3: 1 n2" + all, "4: 0 n3" + all}
+	all := " n[1-3] 127.0.0.1,127.0.0.1,127.0.0.1"
+	want := []string{
+		"0: 0 n1" + all, "1: 1 n1" + all, "2: 0 n2" + all, "3: 1 n2" + all, "4: 0 n3" + all,
+		"srun: error: n1: task 1: Exited with exit code 1", "srun: error: n2: task 2: Exited with exit code 2",
+		"srun: error: n2: task 3: Exited with exit code 3", "srun: error: n3: task 4: Exited with exit code 4",
+	}
 	if !slices.Equal(lines, want) || ended.ExitCode != 4 {
 		t.Errorf("exit code %d, output %q; want 4, %q", ended.ExitCode, lines, want)
 	}
@@ -91,7 +95,8 @@ func TestTaskHooksRunAroundTheScriptAndEachTask(t *testing.T) {
 	ended, lines := c.outputOf(job)
 	want := []string{
 		"0: hello-n1-0", "0: prolog", "1: hello-n1-1", "1: prolog", "2: hello-n2-2", "2: prolog", "3: hello-n2-3", "3: prolog",
-		"prolog", "script hello-n1-0",
+		"prolog", "script hello-n1-0", "srun: error: n1: task 1: Exited with exit code 1",
+		"srun: error: n2: task 2: Exited with exit code 2", "srun: error: n2: task 3: Exited with exit code 3",
 	}
 	if !slices.Equal(lines, want) || ended.ExitCode != 3 {
 		t.Errorf("exit code %d, output %q; want 3, %q", ended.ExitCode, lines, want)

@@ -19,13 +19,13 @@ import (
 func TestRollingUpgradeKeepsSteps(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	testenv.EachRelease(t, testStepsDuringUpgrade)
+	inEachReleasedMode(t, testStepsDuringUpgrade)
 }
 
-func testStepsDuringUpgrade(t *testing.T, release testenv.Version) {
-	released := release.Binary(t)
+func testStepsDuringUpgrade(t *testing.T, mode releasedMode) {
+	released := testenv.LastRelease().Binary(t)
 	c := &cluster{t: t, dir: t.TempDir(), binary: released}
-	c.form(1, "", "")
+	c.form(1, "", mode.config)
 	daemons := []*process{c.replicas[0].process, c.addAgent("n1", 4), c.addAgent("n2", 4)}
 
 	const task = `echo $SLURM_PROCID $SLURMD_NODENAME`

@@ -3,73 +3,176 @@
 package e2e
 
 import (
-	"os"
-	"path/filepath"
+	"fmt"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/wire"
+	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
-// startUpgraded starts a stopped daemon of a release with the binary under test. An agent of 0.1.0 gets the key that
-// keeps it off the machine's default socket.
+// releasedMode is one of the two modes of the last release.
+type releasedMode struct {
+	name    string
+	config  string // further blocks of the controllers' configuration, which stay there after the upgrade
+	overlap string // the option with which two steps share their CPUs
+	keeps   bool   // the upgrade writes nonStrictValues
+}
+
+// nonStrictValues are the effective values of a non-strict cluster that differ from today's defaults.
+var nonStrictValues = []string{"requeue = false", "deny_on_limit = true", "refuse_infeasible = false", "prorate_shards = true"}
+
+func inEachReleasedMode(t *testing.T, test func(*testing.T, releasedMode)) {
+	for _, mode := range []releasedMode{
+		{name: "non-strict", keeps: true},
+		{name: "strict", config: "bootstrap { strict = true }\n", overlap: "--overlap"},
+	} {
+		t.Run(mode.name, func(t *testing.T) {
+			t.Parallel()
+			test(t, mode)
+		})
+	}
+}
+
+// startUpgraded starts a stopped daemon of a release with the binary under test.
 func (p *process) startUpgraded() {
 	p.t.Helper()
-	if p.args[0] == "agent" && testenv.IsFirstRelease(p.binary) {
-		edit(p.t, p.args[2], "agent {\n", "agent {\nsocket = \"none\"\n")
-	}
 	p.binary = rowel
 	p.start()
 }
 
-// TestRollingUpgradeKeepsJobs does what docs/upgrading.md says, starting from each release: the controllers one
-// after the other, the leader last, then the agent, whose job runs on.
-func TestRollingUpgradeKeepsJobs(t *testing.T) {
-	t.Parallel()
-	testenv.EachRelease(t, testRollingUpgrade)
+// releasedCommand returns a command of the cluster's release.
+func (c *cluster) releasedCommand(args ...string) *exec.Cmd {
+	command := exec.CommandContext(c.t.Context(), c.binary, args...)
+	command.Dir = c.dir
+	command.Env = []string{"PATH=/usr/bin:/bin", "HOME=" + c.dir, "ROWEL_ADDR=" + strings.Join(c.addresses(), ",")}
+	return command
 }
 
-func testRollingUpgrade(t *testing.T, release testenv.Version) {
-	c := &cluster{t: t, dir: t.TempDir(), binary: release.Binary(t)}
-	c.form(3, "", "")
-	agent := c.addAgent("n1", 4)
-	long := c.submit(c.script("long", "touch began; until test -e go; do sleep 0.1; done; exit 3"))[0]
-	eventually(t, hangTimeout, "the long job runs", func() bool {
-		_, err := os.Stat(filepath.Join(c.dir, "began"))
-		return err == nil
-	})
-	upgrade := func(p *process) {
-		t.Helper()
-		if code := p.stop(); code != 0 {
-			t.Errorf("the old version ends with %d", code)
-		}
-		p.startUpgraded()
+// runReleased returns the output of a releasedCommand that must succeed.
+func (c *cluster) runReleased(args ...string) string {
+	c.t.Helper()
+	command := c.releasedCommand(args...)
+	var problems strings.Builder
+	command.Stderr = &problems
+	out, err := command.Output()
+	if err != nil {
+		c.t.Fatalf("%s: %v\n%s", command, err, &problems)
 	}
-	works := func() {
-		t.Helper()
-		if job := c.finish(c.submit(c.script("short", ""))[0], hangTimeout); job.State != core.JobCompleted {
-			t.Errorf("a job ended %s (%s)", job.State, job.Message)
+	return string(out)
+}
+
+// TestRollingUpgradeKeepsJobs does what docs/upgrading.md says, starting from the last release: the controllers one
+// after the other, the leader last, then the agents. A script, two overlapping steps and an srun run on.
+func TestRollingUpgradeKeepsJobs(t *testing.T) {
+	t.Parallel()
+	inEachReleasedMode(t, testRollingUpgrade)
+}
+
+const specWithRetiredKeys = `partition "main" {
+  default = true
+  jobs { prefer_most_nodes = false }
+}
+slurm { kill_after_term = false }
+`
+
+func testRollingUpgrade(t *testing.T, mode releasedMode) {
+	c := &cluster{t: t, dir: t.TempDir(), binary: testenv.LastRelease().Binary(t)}
+	c.form(3, "", mode.config)
+	agents := []*process{c.addAgent("n1", 4), c.addAgent("n2", 4)}
+	c.runReleased("apply", "--yes", writeFile(t, c.dir, "spec.hcl", specWithRetiredKeys, 0o644))
+
+	// Six processes run until the file "go" exists.
+	const tasks = 6
+	writeFile(t, c.dir, "task", "echo up >>up; "+untilFile("go")+"echo done >>done", 0o644)
+	const twoSteps = `%[1]s run %[2]s sh task & first=$!
+%[1]s run %[2]s sh task && wait $first && %[1]s run true && exit 3`
+	withSteps := c.script("steps", fmt.Sprintf(twoSteps, c.binary, mode.overlap))
+	withSteps.Spec.Nodes, withSteps.Spec.Tasks, withSteps.Spec.Output = 2, 2, "steps.out"
+	long := c.submit(withSteps, c.script("script", "sh task; exit 3"))
+	srun := c.releasedCommand("srun", "sh", "task")
+	var problems strings.Builder
+	srun.Stderr = &problems
+	if err := srun.Start(); err != nil {
+		t.Fatal(err)
+	}
+	c.awaitFile("up", "up", tasks)
+
+	c.upgradeControllers()
+	for _, agent := range agents {
+		c.upgrade(agent)
+		c.wantShortJobCompletes()
+	}
+	c.checkUpgradedSpec(mode)
+
+	c.touch("go")
+	for _, id := range long {
+		if job := c.finish(id, hangTimeout); job.ExitCode != 3 || job.Attempt != 1 {
+			t.Errorf("job %s ended %s with %d at attempt %d, want 3 at the first\n%s",
+				job.Spec.Name, job.State, job.ExitCode, job.Attempt, c.contents("steps.out"))
 		}
 	}
+	if err := srun.Wait(); err != nil {
+		t.Errorf("srun: %v\n%s", err, &problems)
+	}
+	started, finished := strings.Count(c.contents("up"), "\n"), strings.Count(c.contents("done"), "\n")
+	if started != tasks || finished != tasks {
+		t.Errorf("%d tasks started and %d finished, want %d", started, finished, tasks)
+	}
+}
+
+// upgradeControllers upgrades the followers and then the leader, and waits until the feature level has risen.
+func (c *cluster) upgradeControllers() {
 	last := c.leader()
-	works()
+	c.wantShortJobCompletes()
 	for _, r := range append(slices.DeleteFunc(slices.Clone(c.replicas), func(r *replica) bool { return r == last }), last) {
-		upgrade(r.process)
-		eventually(t, hangTimeout, r.name+" is ready", r.ready)
-		works()
+		c.upgrade(r.process)
+		eventually(c.t, hangTimeout, r.name+" is ready", r.ready)
+		c.wantShortJobCompletes()
 	}
-	eventually(t, hangTimeout, "the cluster uses what is new", func() bool {
-		return release.Level == wire.FeatureLevel || slices.ContainsFunc(c.replicas, func(r *replica) bool {
-			return strings.Contains(r.log.String(), "feature level raised")
-		})
+	eventually(c.t, hangTimeout, "the cluster uses what is new", func() bool {
+		return slices.ContainsFunc(c.replicas, func(r *replica) bool { return strings.Contains(r.log.String(), "feature level raised") })
 	})
-	upgrade(agent)
-	works()
-	writeFile(t, c.dir, "go", "", 0o644)
-	if job := c.finish(long, hangTimeout); job.ExitCode != 3 {
-		t.Errorf("the long job ended %s with %d, want 3", job.State, job.ExitCode)
+}
+
+func (c *cluster) upgrade(p *process) {
+	c.t.Helper()
+	if code := p.stop(); code != 0 {
+		c.t.Errorf("the old version ends with %d", code)
+	}
+	p.startUpgraded()
+}
+
+func (c *cluster) wantShortJobCompletes() {
+	c.t.Helper()
+	if job := c.finish(c.submit(c.script("short", ""))[0], hangTimeout); job.State != core.JobCompleted {
+		c.t.Errorf("a job ended %s (%s)", job.State, job.Message)
+	}
+}
+
+// checkUpgradedSpec requires the effective values of the mode, and no retired key.
+func (c *cluster) checkUpgradedSpec(mode releasedMode) {
+	export := c.rowel("export")
+	words := strings.Join(strings.Fields(export), " ")
+	for _, value := range nonStrictValues {
+		if strings.Contains(words, " "+value+" ") != mode.keeps {
+			c.t.Errorf("want %q only after the upgrade of a non-strict cluster:\n%s", value, export)
+		}
+	}
+	if strings.Contains(export, "strict") || len(config.RetiredKeys("export", []byte(export))) > 0 {
+		c.t.Errorf("the export has a retired key:\n%s", export)
+	}
+
+	stored, _, err := c.client.Spec(c.t.Context())
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	if diff := cmp.Diff(stored.WithoutRetiredKeys(), *stored); diff != "" {
+		c.t.Errorf("the stored specification has retired keys (+):\n%s", diff)
 	}
 }

@@ -237,7 +237,7 @@ func TestSitesOwnAutomationGivesTheVerdict(t *testing.T) {
 	s.touch("crash")
 	s.wantAttempts(id, "NODE_FAIL|n[1-2]|n2", "COMPLETED|n[1,3]|")
 	s.wantAttempts(s.sbatch("exit 1", "-wn1"), "FAILED|n1|")
-	s.wantAttempts(s.sbatch(loseGPU, "-wn3"), "NODE_FAIL|n3|n3")
+	s.wantAttempts(s.sbatch(loseGPU, "-wn3", "--no-requeue"), "NODE_FAIL|n3|n3")
 
 	var causes []string
 	for _, sum := range s.nodeFailures() {

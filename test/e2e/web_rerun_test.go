@@ -50,6 +50,7 @@ func TestConsoleRerunsLastNightsJobWithItsEnvironment(t *testing.T) {
 		t.Errorf("the two runs saw %q", ran)
 	}
 
+	c.admin("apply", "--yes", writeFile(t, c.dir, "spec.hcl", `partition "main" { default = true }`+"\n"+queueInfeasible, 0o644))
 	c.admin("submit", "--gpus=2", "--wrap", "true")
 	w.awaitPage("/jobs", `cannot start.*<td class="n wide">2</td>.*no node fits`, owner)
 }

@@ -39,6 +39,7 @@ func TestMixedJobsReachTheRightEnds(t *testing.T) {
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 4)
 	c.addAgent("n2", 4)
+	c.applySpec(queueInfeasible)
 	marks := filepath.Join(c.dir, "marks")
 	if err := os.Mkdir(marks, 0o755); err != nil {
 		t.Fatal(err)

@@ -12,8 +12,8 @@ import (
 // runClient runs testdata/clients/NAME.sh on a cluster of two nodes.
 func runClient(t *testing.T, name, want string, variables ...string) {
 	t.Helper()
-		c := startCluster(t, defaultSpec, []string{"n0", "n1"}, append(variables, "OWN_HOSTNAMES=1")...)
-		c.want(t, readFile(t, "testdata/clients/"+name+".sh"), want)
+	c := startCluster(t, defaultSpec, []string{"n0", "n1"}, append(variables, "OWN_HOSTNAMES=1")...)
+	c.want(t, readFile(t, "testdata/clients/"+name+".sh"), want)
 }
 
 func TestSubmitit(t *testing.T) {

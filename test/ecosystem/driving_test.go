@@ -43,12 +43,12 @@ appears up0; appears up1
 
 func TestSrunListsTasksOnInterruptAndKillsThemAfterTerm(t *testing.T) {
 	t.Parallel()
-		startCluster(t, defaultSpec, []string{"n0", "n1"}).want(t, signalled+`
+	startCluster(t, defaultSpec, []string{"n0", "n1"}).want(t, signalled+`
 		answered() { [ "$(grep -c 'one more within' errors)" = $sent ]; }
 		lists() { kill -INT $!; ((sent += 1)); eventually answered; sleep 1.1; grep -q 'task 1: exited' errors; }
 		eventually lists; tail -n3 errors
 		kill -TERM $!; wait $!; echo $?; ls INT TERM; grep -c 'after SIGTERM' errors`,
-			"srun: interrupt (one more within 1 sec to abort)\nsrun: StepId=1.0 task 0: running\nsrun: StepId=1.0 task 1: exited\n137\nTERM\n1\n")
+		"srun: interrupt (one more within 1 sec to abort)\nsrun: StepId=1.0 task 0: running\nsrun: StepId=1.0 task 1: exited\n137\nTERM\n1\n")
 }
 
 // The epilog sends its signal between the end of the step and the release of the job.

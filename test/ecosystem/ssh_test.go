@@ -81,18 +81,18 @@ func TestSSH(t *testing.T) {
 	sshd := testenv.Program(t, "sshd", "openssh-server")
 	pamFile, err := filepath.Abs("../../deploy/pam/rowel-ssh")
 	must(t, err)
-		hardware := fakeGPUs(t)
-		c := startCluster(t, defaultSpec+`rights { others_jobs = "hidden" }`, []string{"n0", "n1", "n2"},
-			"SSHD="+sshd, "PAM_FILE="+pamFile, "LOGIN_NODE=login1", "AGENT_n2=direct_links = false",
-			"SHARED_DIR="+hardware, fmt.Sprintf("AGENT_n0=isolate_gpus = true\nhardware_root = %q", hardware))
-		const functions = ". $TESTDATA/sshd.sh\n"
-		defer c.want(t, functions+"stop_agent n0; stop_agent n2", "") // they remove their cgroups
-		c.want(t, functions+"start_sshd n0 n1 n2 && echo ready", "ready\n")
-		for _, test := range sshCases {
-			t.Run(test.name, func(t *testing.T) {
-				c.want(t, functions+test.script+"\nscancel -p main; eventually no_jobs", test.want)
-			})
-		}
+	hardware := fakeGPUs(t)
+	c := startCluster(t, defaultSpec+`rights { others_jobs = "hidden" }`, []string{"n0", "n1", "n2"},
+		"SSHD="+sshd, "PAM_FILE="+pamFile, "LOGIN_NODE=login1", "AGENT_n2=direct_links = false",
+		"SHARED_DIR="+hardware, fmt.Sprintf("AGENT_n0=isolate_gpus = true\nhardware_root = %q", hardware))
+	const functions = ". $TESTDATA/sshd.sh\n"
+	defer c.want(t, functions+"stop_agent n0; stop_agent n2", "") // they remove their cgroups
+	c.want(t, functions+"start_sshd n0 n1 n2 && echo ready", "ready\n")
+	for _, test := range sshCases {
+		t.Run(test.name, func(t *testing.T) {
+			c.want(t, functions+test.script+"\nscancel -p main; eventually no_jobs", test.want)
+		})
+	}
 }
 
 // fakeGPUs returns a hardware root with two AMD GPUs, whose device files are /dev/zero and /dev/full.

@@ -70,7 +70,7 @@ func TestApptainer(t *testing.T) {
 	prefix := filepath.Dir(filepath.Dir(testenv.Program(t, "apptainer", "apptainer of conda-forge")))
 	testenv.Program(t, "busybox", "busybox-static")
 	startCluster(t, defaultSpec, []string{"n0", "n1"}, "APPTAINER="+prefix).want(t, readFile(t, "testdata/clients/apptainer.sh"),
-			"2 mktemp\n2 sort\n2 staged\ncontained\n")
+		"2 mktemp\n2 sort\n2 staged\ncontained\n")
 }
 
 func TestPrivateDirectoriesInApptainer(t *testing.T) {

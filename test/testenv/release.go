@@ -4,8 +4,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
-	"strings"
 	"testing"
 )
 
@@ -16,10 +14,10 @@ type Version struct {
 	Level  int // feature level
 }
 
-// Releases returns every release, the oldest first. The compatibility and upgrade tests run against each.
+// Releases returns every release, the oldest first. This version reads the data of each.
 func Releases() []Version {
 	return []Version{
-		{"0.1.0", Release, 3},
+		{"0.1.0", "bc0144384a278b0bfe2d71ef56424c2c2640550c", 3},
 		{"0.2.0", "652c449b85086a505edf1d252088f79c00b2072c", 4},
 		{"0.3.0", "e92d4ba42cb5ed01a004f513e40d33cb7ec146b3", 5},
 		{"0.4.0", "d0dd5938bf6cbf3c3f2c36b0760fb884247a431a", 6},
@@ -29,26 +27,15 @@ func Releases() []Version {
 	}
 }
 
-// ChosenReleases returns the releases that the variable ROWEL_RELEASES names, separated by spaces, or without it all.
-func ChosenReleases(t testing.TB) (chosen []Version) {
-	t.Helper()
-	all, names := Releases(), strings.Fields(os.Getenv("ROWEL_RELEASES"))
-	if len(names) == 0 {
-		return all
-	}
-	for _, name := range names {
-		at := slices.IndexFunc(all, func(v Version) bool { return v.Name == name })
-		if at < 0 {
-			t.Fatalf("unknown release %q in ROWEL_RELEASES: give names such as %s, separated by spaces", name, all[0].Name)
-		}
-		chosen = append(chosen, all[at])
-	}
-	return chosen
+// LastRelease returns the only release whose programs this version serves.
+func LastRelease() Version {
+	all := Releases()
+	return all[len(all)-1]
 }
 
-// EachRelease runs a parallel subtest for each of ChosenReleases.
+// EachRelease runs a parallel subtest for each release.
 func EachRelease(t *testing.T, test func(*testing.T, Version)) {
-	for _, release := range ChosenReleases(t) {
+	for _, release := range Releases() {
 		t.Run(release.Name, func(t *testing.T) {
 			t.Parallel()
 			test(t, release)
@@ -99,22 +86,8 @@ func (v Version) Tree(t testing.TB) string {
 
 func (v Version) directory() string { return "release-" + v.Commit[:7] }
 
-// IsFirstRelease reports whether a path is that of ReleaseBinary, without building the release.
-func IsFirstRelease(binary string) bool {
-	return strings.HasSuffix(binary, filepath.Join(Releases()[0].directory(), "bin", "rowel"))
-}
-
 // Binary returns the rowel binary of the release.
 func (v Version) Binary(t testing.TB) string {
 	t.Helper()
 	return filepath.Join(v.Tree(t), "bin", "rowel")
 }
-
-// Release is the commit of the first release, 0.1.0.
-const Release = "bc0144384a278b0bfe2d71ef56424c2c2640550c"
-
-// ReleaseTree is the Tree of the first release.
-func ReleaseTree(t testing.TB) string { return Releases()[0].Tree(t) }
-
-// ReleaseBinary is the Binary of the first release.
-func ReleaseBinary(t testing.TB) string { return Releases()[0].Binary(t) }

@@ -33,9 +33,9 @@ func releasePackage(t *testing.T, release testenv.Version) string {
 
 // TestJourneyUpgrade follows the rolling upgrade of upgrading.md from the last release, while a step runs on both nodes.
 func TestJourneyUpgrade(t *testing.T) {
-	s, releases := newSite(t, unpackDebian(t)), testenv.Releases()
+	s := newSite(t, unpackDebian(t))
 	defer s.logOnFailure(t)
-	last, controller := releases[len(releases)-1], s.machines["ctl-1"]
+	last, controller := testenv.LastRelease(), s.machines["ctl-1"]
 	s.installByHand(t, releasePackage(t, last))
 	loginNode(t, s)
 	s.each(t, siteHosts, "rowel version; rowel slurm-links /usr/bin; cp /etc/rowel/config.hcl .", last.Name)
