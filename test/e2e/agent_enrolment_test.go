@@ -46,7 +46,9 @@ func TestFleetNeedsNoHandWork(t *testing.T) {
 	node.kill()
 	node = twin // as after a reboot: it has nothing but the token
 	logs(node, "node registered")
-	job := c.submit(c.script("long", "sleep 600"))[0]
+	long := c.script("long", "sleep 600")
+	long.Spec.NoRequeue = true
+	job := c.submit(long)[0]
 	eventually(t, hangTimeout, "the job runs", func() bool { return strings.Contains(run("nodes", "d[1]"), "MIXED") })
 
 	login := boot("d2", fmt.Sprintf("login_only = true\nsocket = %q", filepath.Join(t.TempDir(), "s")))

@@ -124,7 +124,7 @@ func (l *chaosLoad) drawJob(name string, n int, previous core.JobID, random *ran
 	job := chaosJob{name: name, exitCode: max(0, random.Int32N(5)-2), cancelled: random.IntN(8) == 0, submitted: time.Now()}
 	nodes, work := uint32(1), fmt.Sprintf("sleep %.2f", 2*random.Float64())
 	if random.IntN(5) == 0 {
-		nodes, work = 2, fmt.Sprintf("%s; %s run %s > %s/%s-$SLURM_RESTART_COUNT || exit %d",
+		nodes, work = 2, fmt.Sprintf("%s; %s run %s > %s/%s-${SLURM_RESTART_COUNT:-0} || exit %d",
 			work, rowel, strings.Join(stepCommand, " "), l.marks, name, stepFailed)
 	}
 	job.het, job.array = nodes == 1 && n%4 == 1, nodes == 1 && n%8 == 2
@@ -132,11 +132,12 @@ func (l *chaosLoad) drawJob(name string, n int, previous core.JobID, random *ran
 	if job.array {
 		marks, output = name+"_$SLURM_ARRAY_TASK_ID", name+"_%a"
 	}
-	submission := l.script(name, fmt.Sprintf("echo %s$SLURM_RESTART_COUNT; echo $SLURM_JOB_ID/$SLURM_RESTART_COUNT >> %s/%s; %s; %s; %s; exit %d",
+	submission := l.script(name, fmt.Sprintf("echo %s${SLURM_RESTART_COUNT:-0}; echo $SLURM_JOB_ID/${SLURM_RESTART_COUNT:-0} >> %s/%s; %s; %s; %s; exit %d",
 		attemptHeading, l.marks, marks, l.markCommand(marks, scriptBegan), work, l.markCommand(marks, scriptEnded), job.exitCode))
 	spec := &submission.Spec
 	spec.Terms, spec.Account = &core.Terms{Append: true}, chaosAccounts[random.IntN(len(chaosAccounts))]
 	spec.MemoryMiB, spec.Requeue = 64, random.IntN(2) == 0
+	spec.NoRequeue = !spec.Requeue
 	spec.Nodes, spec.Tasks, spec.Output = nodes, nodes, filepath.Join(l.marks, output+".log")
 	if kind := random.IntN(20); kind < 4 && previous != 0 {
 		spec.Terms.Dependencies = dependingOn([]string{core.AfterOK, core.AfterOK, core.AfterAny, core.AfterNotOK}[kind], core.JobRef{ID: previous})
@@ -295,7 +296,7 @@ func (l *chaosLoad) checkJob(want chaosJob, job *core.Job, records jobRecords) {
 	case len(slices.Compact(slices.Clone(starts))) != len(starts):
 		problem = "an attempt ran twice"
 	case len(starts) > 1 && !job.Spec.Requeue && !rerunsFollowLaunchFailures(job.ID, starts, records, string(log)):
-		problem = "it ran again without --requeue"
+		problem = "it ran again despite --no-requeue"
 	case len(starts) > 1 && !l.lostItsNode(nil, want.submitted):
 		problem = "it was requeued from a healthy node"
 	case job.State == core.JobCancelled && want.cancelled:

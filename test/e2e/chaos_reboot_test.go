@@ -48,7 +48,7 @@ const (
 )
 
 func (l *chaosLoad) markCommand(job, point string) string {
-	return fmt.Sprintf("echo $SLURMD_NODENAME > %s/%s.%s-$SLURM_RESTART_COUNT", l.marks, job, point)
+	return fmt.Sprintf("echo $SLURMD_NODENAME > %s/%s.%s-${SLURM_RESTART_COUNT:-0}", l.marks, job, point)
 }
 
 func (l *chaosLoad) readMark(job, point string, restarts int) (mark attemptMark, found bool) {

@@ -18,7 +18,7 @@ const attemptHeading = "== attempt "
 var fullSpool = regexp.MustCompile(`(?m)(^node \S+|node \S+: cannot run tasks): .*(no space left on device|shims exit before they start a job)`)
 
 // rerunsFollowLaunchFailures reports whether each start of a script but the last was ended by a full spool on another
-// of its nodes, which requeues a job even without --requeue. Either the attempt's record or its output must say so:
+// of its nodes, which requeues a job even with --no-requeue. Either the attempt's record or its output must say so:
 // the record has no message if the script exits before it is stopped. A component that failed to launch counts too.
 // Each start is "ID/RESTARTS".
 func rerunsFollowLaunchFailures(id core.JobID, starts []string, history []*core.Job, output string) bool {

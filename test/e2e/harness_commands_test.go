@@ -93,8 +93,11 @@ func (c *cluster) member(code int, args ...string) string {
 	return stdout + stderr
 }
 
-// queueInfeasible is the block of a specification with which a job that no node can run waits.
-const queueInfeasible = "jobs { refuse_infeasible = false }\n"
+// Blocks of a specification.
+const (
+	queueInfeasible = "jobs { refuse_infeasible = false }\n" // a job that no node can run waits
+	noRequeue       = "jobs { requeue = false }\n"           // a job ends when its node fails
+)
 
 // applySpec replaces the specification with a default partition and further blocks.
 func (c *cluster) applySpec(blocks string) {

@@ -32,6 +32,7 @@ func TestJobsLostDuringAnOutageAreNotBilledForIt(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "health { down_after = \"12s\" }\n")
 	rebooted, dead := c.addAgent("n1", 1), c.addAgent("n2", 1)
+	c.applySpec(noRequeue)
 	ids := []core.JobID{c.startGated("a"), c.startGated("b")}
 	c.replicas[0].kill()
 	outage := time.Now()
@@ -57,6 +58,7 @@ func TestRecoveryRunsNoFinishedAttemptAgain(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, "")
 	node := c.addAgent("n1", 1)
+	c.applySpec(noRequeue)
 	id := c.startGated("job")
 	behind := c.leader()
 	behind.kill()
@@ -78,7 +80,7 @@ func TestRecoveryRunsNoFinishedAttemptAgain(t *testing.T) {
 	if job := c.finish(id, hangTimeout); job.State != core.JobNodeFail {
 		t.Errorf("the job whose end was lost is %s, want NODE_FAIL", job.State)
 	}
-	if job := c.finish(c.submit(c.script("new", `test "$SLURM_RESTART_COUNT" = 0`))[0], hangTimeout); job.State != core.JobCompleted {
+	if job := c.finish(c.submit(c.script("new", `test "${SLURM_RESTART_COUNT-unset}" = unset`))[0], hangTimeout); job.State != core.JobCompleted {
 		t.Errorf("a new job is told that it was restarted: %s", job.State)
 	}
 	if job := c.finish(c.submit(c.script("step", rowel+" run -n2 --overcommit true"))[0], hangTimeout); job.State != core.JobCompleted {

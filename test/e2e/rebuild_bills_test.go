@@ -43,7 +43,7 @@ func TestRebuildWithoutAnArchiveBillsWhatHasRun(t *testing.T) {
 	first, backup := c.addAgent("n1", 16), filepath.Join(c.dir, "nightly.backup")
 	c.addAgent("n2", 16)
 	submitHet := func(name string, options ...string) string {
-		return c.submitNoted(name, "true", append(options, "-wn1", ":", "--mem=10", "-wn2")...)
+		return c.submitNoted(name, "true", append(options, "--no-requeue", "-wn1", ":", "--mem=10", "-wn2")...)
 	}
 	ids := map[string]string{
 		"het": submitHet("het"), "held": submitHet("held", "-H"), "coupled": submitHet("coupled"),
@@ -258,9 +258,9 @@ func TestRebuildEndsAllComponentsOfALaterAttemptAlike(t *testing.T) {
 	c.addAgent("n1", 16)
 	c.addAgent("n2", 16)
 	submitHet := func(name string, options ...string) string {
-		return c.submitNoted(name, "true", append(options, "-wn1", ":", "--mem=10", "-wn2")...)
+		return c.submitNoted(name, "true", append(options, "--no-requeue", "-wn1", ":", "--mem=10", "-wn2")...)
 	}
-	once := submitHet("once", "-H", "--no-requeue")
+	once := submitHet("once", "-H")
 	c.rowel("backup", "save", backup)
 	c.rowel("scontrol", "release", once)
 	finished, killed := submitHet("finished"), submitHet("killed")

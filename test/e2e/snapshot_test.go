@@ -150,7 +150,9 @@ func TestSavedStateOutlivesAllControllers(t *testing.T) {
 	mark := func(name string) string { return "echo ran >> " + filepath.Join(marks, name) + "\n" }
 	runs := c.submit(c.script("runs", mark("runs")+"until [ -e "+until+" ]; do sleep 0.05; done"))[0]
 	c.awaitMark(marks, "runs")
-	lost := c.submit(c.script("lost", mark("lost")+"sleep 0.2"))[0]
+	once := c.script("lost", mark("lost")+"sleep 0.2")
+	once.Spec.NoRequeue = true
+	lost := c.submit(once)[0]
 	file := filepath.Join(c.dir, "state.snap")
 	if _, stderr, code := cli(t, c, "", "snapshot", "save", file); code != 0 {
 		t.Fatalf("save: exit code %d: %s", code, stderr)
