@@ -34,7 +34,6 @@ func selectedOption(app *cli.App, owner, word string) string {
 	return strings.TrimSuffix(strings.TrimPrefix(line.Words("rowel")[1+len(line.Path)], "--"), "=true")
 }
 
-
 // Slurm 24.11 accepts all but the last.
 func TestPrefixesOfSlurmsOptions(t *testing.T) {
 	app := newApp(time.Now)

@@ -82,7 +82,7 @@ func TestJobHasATemporaryDirectoryWhileItRuns(t *testing.T) {
 	n, s := connected(t)
 	job := testJob(t, 1)
 	job.Spec.Output = "out"
-	s.launch(job, script(`echo "$TMPDIR"; cd "$TMPDIR" && mkdir -p a/b && touch a/b/c && chmod 500 a/b && stat -c %a .`))
+	s.launch(job, script(`echo "$SLURM_TMPDIR"; cd "$SLURM_TMPDIR" && mkdir -p a/b && touch a/b/c && chmod 500 a/b && stat -c %a .`))
 	s.report()
 	dir, mode, _ := strings.Cut(readFile(t, job.Spec.WorkDir+"/out"), "\n")
 	if filepath.Dir(dir) != filepath.Join(n.cfg.SpoolDir, "tmp") || mode != "700\n" {

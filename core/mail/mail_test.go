@@ -247,7 +247,6 @@ func TestMailHasSlurmsArgumentsAndType(t *testing.T) {
 	}
 }
 
-
 func TestMailDomainQualifiesOnlyABareOwner(t *testing.T) {
 	site := core.SlurmSettings{DefaultOptions: core.DefaultOptions{MailDomain: "example.org"}}
 	for _, c := range []struct{ user, mailTo, want string }{

@@ -8,7 +8,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/internal/environ"
-	"github.com/rowelhq/rowel/core/wire"
 )
 
 func component(offset uint32, node string) *core.Job {

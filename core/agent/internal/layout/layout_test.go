@@ -191,7 +191,7 @@ func TestCPUsPerGPUCountWholeCores(t *testing.T) {
 func TestRandomStepsShareNothing(t *testing.T) {
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		p := job(1+random.IntN(4), "gpu:2", seed%2 == 0)
+		p := job(1+random.IntN(4), "gpu:2")
 		var running [][]Part
 		for range 40 {
 			if len(running) > 0 && random.IntN(3) == 0 {

@@ -24,17 +24,17 @@ func TestPartsGetDifferentNodes(t *testing.T) {
 		{[]*request{{}, {Exclude: []string{"n1", "n2"}}}, "0:n1[0] 1:n0[1]"},
 		{[]*request{tasks(5), tasks(5)}, errNodesTaken.Error()},
 	} {
-			s, err := admitIn(job(3, ""), test.requests...)
-			got := []string{fmt.Sprint(err)}
-			if err == nil {
-				got = nil
-				for _, part := range s.Place() {
-					got = append(got, fmt.Sprintf("%d:%s%v", part.Demand, part.Node, part.Ranks))
-				}
+		s, err := admitIn(job(3, ""), test.requests...)
+		got := []string{fmt.Sprint(err)}
+		if err == nil {
+			got = nil
+			for _, part := range s.Place() {
+				got = append(got, fmt.Sprintf("%d:%s%v", part.Demand, part.Node, part.Ranks))
 			}
-			if strings.Join(got, " ") != test.want {
-				t.Errorf("%v: %v, want %s", test.requests, got, test.want)
-			}
+		}
+		if strings.Join(got, " ") != test.want {
+			t.Errorf("%v: %v, want %s", test.requests, got, test.want)
+		}
 	}
 }
 
@@ -42,7 +42,7 @@ func TestPartsGetDifferentNodes(t *testing.T) {
 func TestAdmittedPartsStartInAnIdleJob(t *testing.T) {
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		p := job(2+random.IntN(4), "gpu:2", seed%2 == 0)
+		p := job(2+random.IntN(4), "gpu:2")
 		node := func() []string { return []string{fmt.Sprint("n", random.IntN(len(p.nodes)))}[:random.IntN(2)] }
 		_, other := place(p, &request{Exact: true, Asked: &shape{Tasks: 1 + random.Uint32N(3)}, Nodes: node()})
 		var requests []*request

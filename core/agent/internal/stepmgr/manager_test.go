@@ -120,6 +120,15 @@ func TestWaitingStepStartsWhenAnotherEnds(t *testing.T) {
 	})
 }
 
+func TestGrantSelectsTodaysBehaviourInThePreviousRelease(t *testing.T) {
+	inBubble(t, func(f *fixture) {
+		got := f.srun("a", exact(1)).last().GetGrant().GetContext()
+		if !got.GetStrict() || !got.GetReportInterrupt() || !got.GetKillAfterTerm() {
+			t.Errorf("got %v", got)
+		}
+	})
+}
+
 func TestRepeatedRequestStartsOneStep(t *testing.T) {
 	inBubble(t, func(f *fixture) {
 		f.srun("a", exact(1))

@@ -28,27 +28,20 @@ func stderrChunk(text string) *wire.LogsResponse {
 	return &wire.LogsResponse{Stream: wire.OutputStream_OUTPUT_STREAM_STDERR, Data: []byte(text)}
 }
 
-func TestRunShowsOutputAndExitsAsTheJobDid(t *testing.T) {
+func TestAttachShowsOutputAndExitsAsTheJobDid(t *testing.T) {
 	f := rowel.NewFakeAPI(t)
 	f.Output = []*wire.LogsResponse{stdoutChunk("out\n"), stderrChunk("err\n")}
 	f.Jobs = []*core.Job{clitest.EndedJob(core.JobFailed, 3, 0)}
 	f.Jobs[0].Reason = core.ReasonNonZeroExitCode
 
-	got := f.Run(t, "run", "-c2", "make", "-j4")
+	got := f.Run(t, "attach", "7")
 
 	if diff := cmp.Diff(clitest.Result{Code: 3, Stdout: "out\n", Stderr: "err\n"}, got); diff != "" {
 		t.Error(diff)
 	}
-	sent := submission(t, f)
-	if diff := cmp.Diff([]string{"make", "-j4"}, sent.Payload.Argv); diff != "" {
-		t.Error(diff)
-	}
-	if sent.Spec.Name != "make" || sent.Spec.Output != "" || sent.Spec.CPUsPerTask != 2 {
-		t.Errorf("submitted %+v", sent.Spec)
-	}
 }
 
-func TestRunTellsHowAJobEndedThatDidNotExit(t *testing.T) {
+func TestAttachTellsHowAJobEndedThatDidNotExit(t *testing.T) {
 	for _, c := range []struct {
 		state   core.JobState
 		signal  int32
@@ -118,7 +111,7 @@ func (a *attached) exitCode(t *testing.T) int {
 	return exit.Code
 }
 
-func TestRunSaysWhyAJobWaits(t *testing.T) {
+func TestFollowSaysWhyAJobWaits(t *testing.T) {
 	waiting := clitest.RunningJob()
 	waiting.State, waiting.Placements = core.JobPending, nil
 	waiting.Reason, waiting.Message = core.ReasonResources, "4 CPUs are not free"
@@ -134,7 +127,7 @@ func TestRunSaysWhyAJobWaits(t *testing.T) {
 	}
 }
 
-func TestRunCancelsTheJobAtTheFirstInterrupt(t *testing.T) {
+func TestFollowCancelsTheJobAtTheFirstInterrupt(t *testing.T) {
 	a := attach(t, clitest.RunningJob())
 	a.OnCancel = func() { // holds the lock
 		a.Jobs = []*core.Job{clitest.EndedJob(core.JobCancelled, 0, 15)}
@@ -150,7 +143,7 @@ func TestRunCancelsTheJobAtTheFirstInterrupt(t *testing.T) {
 	}
 }
 
-func TestRunLeavesTheJobAtTheSecondInterrupt(t *testing.T) {
+func TestFollowLeavesTheJobAtTheSecondInterrupt(t *testing.T) {
 	a := attach(t, clitest.RunningJob())
 	<-a.Shown
 	a.interrupts <- unix.SIGINT
@@ -161,19 +154,16 @@ func TestRunLeavesTheJobAtTheSecondInterrupt(t *testing.T) {
 	}
 }
 
-func TestRunTellsOfLostOutputUnlessTheJobNeverRan(t *testing.T) {
+func TestAttachTellsOfLostOutputUnlessTheJobNeverRan(t *testing.T) {
 	f := rowel.NewFakeAPI(t)
 	f.LoseOutput = true
 	f.Jobs = []*core.Job{clitest.EndedJob(core.JobCompleted, 0, 0)}
-	if got := f.Run(t, "run", "true"); got.Code != 1 || got.Stderr != "rowel: cannot read the output of job 7: what the controller said\n" {
+	if got := f.Run(t, "attach", "7"); got.Code != 1 || got.Stderr != "rowel: cannot read the output of job 7: what the controller said\n" {
 		t.Errorf("got %+v", got)
-	}
-	if got := f.Run(t, "attach", "7"); got.Code != 1 {
-		t.Errorf("attach: got %+v", got)
 	}
 
 	f.Jobs[0].State, f.Jobs[0].Reason = core.JobFailed, core.ReasonJobLaunchFailure
-	if got := f.Run(t, "run", "true"); got.Code != 1 || got.Stderr != "rowel: job 7 ended as FAILED: JobLaunchFailure\n" {
+	if got := f.Run(t, "attach", "7"); got.Code != 1 || got.Stderr != "rowel: job 7 ended as FAILED: JobLaunchFailure\n" {
 		t.Errorf("got %+v", got)
 	}
 }

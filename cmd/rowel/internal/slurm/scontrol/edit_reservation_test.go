@@ -105,22 +105,22 @@ func TestPartsOfNodesAreNotReservedTwice(t *testing.T) {
 }
 
 func TestReservationRefusesCoresAsSlurmDoes(t *testing.T) {
-		b := sizedSite()
-		for _, step := range []struct {
-			name, line string
-			refused    bool
-		}{
-			{"down", "Users=root Start=18:00 Duration=60 Nodes=n4 Flags=MAINT", false},
-			{"into", "Users=daemon Start=now Duration=600 Nodes=n4 CoreCnt=2", false},
-			{"beside", "Users=daemon Start=now Duration=60 Nodes=n1 CoreCnt=2", false},
-			{"beside", "Flags+=MAGNETIC", true},
-			{"user", "Users=no-such-user Start=now+1day Duration=60 Nodes=n1", true},
-			{"group", "Groups=no-such-group Start=now+2days Duration=60 Nodes=n1", true},
-		} {
-			next := &booking{inventory: b.inventory, jobs: b.jobs}
-			next.before, _ = b.takeOut(step.name)
-			if err := next.book(step.name, assignments(step.line)); (err != nil) != step.refused {
-				t.Errorf("%s: %v", step.line, err)
-			}
+	b := sizedSite()
+	for _, step := range []struct {
+		name, line string
+		refused    bool
+	}{
+		{"down", "Users=root Start=18:00 Duration=60 Nodes=n4 Flags=MAINT", false},
+		{"into", "Users=daemon Start=now Duration=600 Nodes=n4 CoreCnt=2", false},
+		{"beside", "Users=daemon Start=now Duration=60 Nodes=n1 CoreCnt=2", false},
+		{"beside", "Flags+=MAGNETIC", true},
+		{"user", "Users=no-such-user Start=now+1day Duration=60 Nodes=n1", true},
+		{"group", "Groups=no-such-group Start=now+2days Duration=60 Nodes=n1", true},
+	} {
+		next := &booking{inventory: b.inventory, jobs: b.jobs}
+		next.before, _ = b.takeOut(step.name)
+		if err := next.book(step.name, assignments(step.line)); (err != nil) != step.refused {
+			t.Errorf("%s: %v", step.line, err)
 		}
+	}
 }
