@@ -131,7 +131,7 @@ var exampleSteps = []exampleStep{
 	{command: "snapshot save", after: `rowel snapshot save saved; mv saved backup/rowel-2026-12-01.snap`},
 	{command: "snapshot inspect"},
 	{command: "snapshot restore"},
-	{command: "dev", serves: `grep -q 'is running' daemon.log`, replace: []string{"--strict --port 0", "--strict --data dev --port 0", "--strict\n", "--strict --data dev --port 0\n"}},
+	{command: "dev", serves: `grep -q 'is running' daemon.log`, replace: []string{"dev --port 0", "dev --data dev --port 0", "dev\n", "dev --data dev --port 0\n"}},
 	{command: "agent", serves: `rowel node show n5`, replace: []string{"config.hcl", "agent.hcl"}},
 	{command: "node remove"},
 	{command: "web", serves: `grep -q 'serving the console' daemon.log`},

@@ -48,7 +48,7 @@ func TestNoKillJobContinuesWithoutADeadNode(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "health { down_after = \"12s\" }\n")
 	job := c.onTwoNodes(rowel + ` run ` + endlessTask + ` & ` + untilFile("second") +
-		rowel + ` run ` + endlessTask + `; echo "cancelled: $?"; wait $!; echo "failed: $?"; ` +
+		rowel + ` run --overlap ` + endlessTask + `; echo "cancelled: $?"; wait $!; echo "failed: $?"; ` +
 		rowel + ` run -n1 sh -c 'echo later on $SLURMD_NODENAME'; ` + rowel + ` run -n1 -w n2 true; true`)
 	job.Spec.Terms = &core.Terms{NoKill: true}
 	id := c.submit(job)[0]

@@ -23,12 +23,13 @@ partition "short" {
   priority = 2
 }
 partition "spare" {}
-`, 0o644)
+`+queueInfeasible, 0o644)
 	c.rowel("apply", "--yes", "spec.hcl")
-	c.wantLines("submit --parsable -b now+1hour -p long,short,spare --exclusive --wrap true", "1")
+	c.wantLines("submit --parsable --cpus-per-task=64 -p long,short,spare --exclusive --wrap true", "1")
 	c.wantLines("sprio -h -o %r,%P", "short,1000 long,500 spare,0")
 	c.wantLines("sprio -h -p long -o %r", "long")
-	c.wantLines("squeue -h -o %Q", strings.TrimSpace(c.rowel("sprio", "-h", "-p", "short", "-o", "%Y")))
+	c.wantLines("sprio -h -p short -o %Y", "1000")
+	c.wantLines("squeue -h -o %Q", "1049576") // with the base priority
 	c.rowel("scontrol", "delete", "PartitionName=spare")
 	c.wantLines("squeue -h -o %P", "long,short")
 

@@ -114,7 +114,7 @@ func TestLostPodEndsItsJobWithNodeFail(t *testing.T) {
 	} {
 		tests[name] = func(t *testing.T) {
 			s := newScene(t, 2)
-			s.submit("job", "nodes: 2", "args: [trap]") // its exit code 0 must not count
+			s.submit("job", "nodes: 2", "args: [trap]", "requeue: false") // its exit code 0 must not count
 			s.awaitPod("job", 1, 0, corev1.PodRunning)
 			c.disrupt(s, s.awaitPod("job", 1, 1, corev1.PodRunning))
 			s.awaitEnd("job", "NODE_FAIL", c.message)
@@ -127,7 +127,7 @@ func TestLostPodEndsItsJobWithNodeFail(t *testing.T) {
 func TestJobEnds(t *testing.T) {
 	t.Parallel()
 	concurrently(t, map[string]func(*testing.T){
-		"requeue on request": func(t *testing.T) {
+		"requeue": func(t *testing.T) {
 			s := newScene(t, 1)
 			s.submit("job", "args: [sleep]", "requeue: true")
 			s.kubectl("delete", "pod", s.awaitPod("job", 1, 0, corev1.PodRunning).Name)

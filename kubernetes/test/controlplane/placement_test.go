@@ -60,6 +60,36 @@ func TestPlacement(t *testing.T) {
 			s.awaitDrain(early, "fan")
 			s.awaitDrain(late, "disk")
 		},
+		"labels": func(t *testing.T) {
+			s, long := newScene(t, 0), "feature.node.kubernetes.io/"+strings.Repeat("x", 60)
+			s.addNode(func(node *corev1.Node) {
+				node.Labels["node-role.kubernetes.io/"+s.namespace], node.Labels[long] = "", "true"
+				for i := range 300 {
+					node.Labels[fmt.Sprint("feature.node.kubernetes.io/cpu-cpuid.", i)] = "true"
+				}
+			})
+			selector := `nodeSelector: {node-role.kubernetes.io/` + s.namespace + `: "", ` + long + `: "true", `
+			s.check(s.apply(strings.Replace(s.manifest("job"), "nodeSelector: {", selector, 1)))
+			s.awaitEnd("job", "COMPLETED", "")
+		},
+		"other pods fill the node": func(t *testing.T) {
+			s := newScene(t, 1)
+			s.check(s.apply(`{apiVersion: v1, kind: Pod, metadata: {name: other}, spec: {nodeName: ` + s.nodes[0] + `,
+  initContainers: [{name: i, image: i, resources: {requests: {cpu: 16}}}], containers: [{name: c, image: i}]}}`))
+			s.awaitDrain(s.nodes[0], "no whole CPU is free")
+			s.submit("job", "cpus: 16")
+			s.kubectl("delete", "pod", "other")
+			s.awaitState("job", "COMPLETED")
+		},
+	})
+}
+
+// TestJobsWaitForSuitableNodes changes the specification, so that a job which no node could run is not refused.
+func TestJobsWaitForSuitableNodes(t *testing.T) {
+	site := newScene(t, 0)
+	site.check(site.applySpec("jobs { refuse_infeasible = false }\n"))
+	t.Cleanup(func() { site.check(site.applySpec("")) })
+	concurrently(t, map[string]func(*testing.T){
 		"a node that joins cordoned": func(t *testing.T) {
 			s := newScene(t, 0)
 			s.submit("job")
@@ -91,27 +121,6 @@ func TestPlacement(t *testing.T) {
 			s.kubectl("taint", "node", team, "team-")
 			s.awaitEnd("cpu", "COMPLETED", "")
 			s.checkNoDrain()
-		},
-		"labels": func(t *testing.T) {
-			s, long := newScene(t, 0), "feature.node.kubernetes.io/"+strings.Repeat("x", 60)
-			s.addNode(func(node *corev1.Node) {
-				node.Labels["node-role.kubernetes.io/"+s.namespace], node.Labels[long] = "", "true"
-				for i := range 300 {
-					node.Labels[fmt.Sprint("feature.node.kubernetes.io/cpu-cpuid.", i)] = "true"
-				}
-			})
-			selector := `nodeSelector: {node-role.kubernetes.io/` + s.namespace + `: "", ` + long + `: "true", `
-			s.check(s.apply(strings.Replace(s.manifest("job"), "nodeSelector: {", selector, 1)))
-			s.awaitEnd("job", "COMPLETED", "")
-		},
-		"other pods fill the node": func(t *testing.T) {
-			s := newScene(t, 1)
-			s.check(s.apply(`{apiVersion: v1, kind: Pod, metadata: {name: other}, spec: {nodeName: ` + s.nodes[0] + `,
-  initContainers: [{name: i, image: i, resources: {requests: {cpu: 16}}}], containers: [{name: c, image: i}]}}`))
-			s.awaitDrain(s.nodes[0], "no whole CPU is free")
-			s.submit("job", "cpus: 16")
-			s.kubectl("delete", "pod", "other")
-			s.awaitState("job", "COMPLETED")
 		},
 	})
 }
