@@ -21,8 +21,8 @@ func TestScancelSelects(t *testing.T) {
 			t.Errorf("scancel %s cancelled %q with the filter %v, want %q", options, f.Cancelled, f.Filter, want)
 		}
 	}
-	rowel.Run(t, "scancel").Fails(t, 64, "No job identification provided")
-	rowel.Run(t, "scancel", "--me", "").Fails(t, 64, "No job identification provided")
+	rowel.Run(t, "scancel").Fails(t, 1, "No job identification provided")
+	rowel.Run(t, "scancel", "--me", "").Fails(t, 1, "No job identification provided")
 }
 
 func TestScancelOfAnUnknownJob(t *testing.T) {

@@ -183,7 +183,7 @@ func TestMailTellsOfPartsOfTheTimeLimit(t *testing.T) {
 	for minute := range 100 {
 		from := c.now.Add(time.Duration(minute) * time.Minute)
 		for _, n := range milestonesPassed(c.View(), from, from.Add(time.Minute)) {
-			told = append(told, strings.TrimPrefix(subject(n, true, from.Add(time.Minute)), "Slurm Job_id=1 Name=train "))
+			told = append(told, strings.TrimPrefix(subject(n, from.Add(time.Minute)), "Slurm Job_id=1 Name=train "))
 		}
 	}
 	if diff := cmp.Diff([]string{"Reached 50% of time limit, Run time 00:50:00", "Reached 90% of time limit, Run time 01:30:00"}, told); diff != "" {
@@ -217,7 +217,7 @@ func TestOfficeGivesLettersToTheProgram(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := "-s|Rowel Job_id=2 Name=odd $(touch x) Began, Queued time 00:01:00|ann@example.org|bob|Cluster:   prod\nJob:       2\n"; !strings.HasPrefix(string(got), want) {
+	if want := "-s|Slurm Job_id=2 Name=odd $(touch x) Began, Queued time 00:01:00|ann@example.org,bob|Cluster:   prod\nJob:       2\n"; !strings.HasPrefix(string(got), want) {
 		t.Errorf("the program got\n%s", got)
 	}
 	cancel()

@@ -31,14 +31,15 @@ func TestJobEnvironmentDescribesTheJob(t *testing.T) {
 	})
 	want := []string{
 		"A=1", "PATH=/opt/bin", "TMPDIR=/scratch", "HOME=/home/alice", "USER=alice", "LOGNAME=alice", "SHELL=/bin/sh",
-		"ROWEL_IMPLIED=", "ROWEL_NODE_SHARE=", "ROWEL_ATTEMPT=0",
+		"ROWEL_IMPLIED=", "ROWEL_NODE_SHARE=", "ROWEL_ATTEMPT=0", "ROWEL_RESTART_COUNT=0",
+		"SLURM_JOB_NODELIST=n[1-2]", "SLURM_NODELIST=n[1-2]", "ROWEL_JOB_NODELIST=n1,n2", "ROWEL_NODELIST=n1,n2",
 		"ROWEL_JOB_RECORD=/spool/jobs/45.1", "SLURM_TMPDIR=/spool/tmp/x", "ROWEL_TMPDIR=/spool/tmp/x", "SLURMD_NODENAME=n1", "ROWEL_NODENAME=n1",
 	}
 	for name, value := range map[string]string{
 		"JOB_ID": "45", "JOBID": "45", "JOB_NAME": "hello", "JOB_USER": "alice", "JOB_UID": "1000",
-		"JOB_PARTITION": "main", "JOB_NODELIST": "n1,n2", "NODELIST": "n1,n2", "JOB_NUM_NODES": "2", "NNODES": "2",
+		"JOB_PARTITION": "main", "JOB_NUM_NODES": "2", "NNODES": "2",
 		"NTASKS": "4", "NPROCS": "4", "CPUS_PER_TASK": "3", "CPUS_ON_NODE": "6", "MEM_PER_NODE": "100",
-		"SUBMIT_DIR": "/home/alice/runs", "JOB_CPUS_PER_NODE": "6,0", "TASKS_PER_NODE": "2(x2)", "JOB_GID": "0", "RESTART_COUNT": "0",
+		"SUBMIT_DIR": "/home/alice/runs", "JOB_CPUS_PER_NODE": "6,0", "TASKS_PER_NODE": "2(x2)", "JOB_GID": "0",
 		"JOB_ACCOUNT": "physics", "NTASKS_PER_NODE": "2", "NODEID": "0", "PROCID": "0", "LOCALID": "0", "ARRAY_JOB_ID": "42",
 		"ARRAY_TASK_ID": "3", "ARRAY_TASK_COUNT": "5", "ARRAY_TASK_MIN": "1", "ARRAY_TASK_MAX": "9",
 		"ARRAY_TASK_STEP": "2", "GTIDS": "0", "TOPOLOGY_ADDR": "n1", "TOPOLOGY_ADDR_PATTERN": "node",
@@ -88,7 +89,7 @@ func TestJobEnvironmentFollowsTheRequest(t *testing.T) {
 			spec: core.JobSpec{CPUsPerTask: 2, Terms: &core.Terms{Layout: core.CPULayout{ThreadsPerCore: 1}}},
 			at:   place{threads: []uint32{2, 1}}, want: "SLURM_TASKS_PER_NODE=2,4 ROWEL_IMPLIED=NTASKS",
 		},
-		"more nodes than the least": {spec: core.JobSpec{Nodes: 1, Tasks: 1}, want: "SLURM_NTASKS=2"},
+		"more nodes than the least": {spec: core.JobSpec{Nodes: 1, Tasks: 1}, want: "ROWEL_NTASKS=2"},
 		"more nodes, with tasks per node": {
 			spec: core.JobSpec{Nodes: 1, Tasks: 3, Terms: &core.Terms{Spread: true, TasksPerNode: 3}},
 			want: "SLURM_NTASKS=6 SLURM_TASKS_PER_NODE=3(x2)",

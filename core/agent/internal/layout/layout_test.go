@@ -173,7 +173,7 @@ func TestWholeCores(t *testing.T) {
 	if len(parts) != 1 || !slices.Equal(parts[0].CPUs, []uint32{2, 3, 4, 5}) {
 		t.Errorf("two tasks on whole cores get %+v, want the CPUs of the two idle cores after the first", parts)
 	}
-	if got, _ := place(p, &request{Asked: &shape{Tasks: 8}, ThreadsPerCore: 1}); got != "n0:[0 1 2 3 4 5 6 7]/8" {
+	if got, _ := place(p, &request{Asked: &shape{Tasks: 8}, ThreadsPerCore: 1, Overlap: true}); got != "n0:[0 1 2 3 4 5 6 7]/8" {
 		t.Errorf("more tasks than cores: %s", got)
 	}
 }

@@ -32,6 +32,8 @@ const (
 	ExitUsage        = "64 usage error"
 	ExitUnavailable  = "69 no controller is reachable or ready"
 	ExitCannotCreate = "73 the file cannot be written"
+
+	ExitSlurmFailed = "1 usage error, or the request was refused" // of the commands that have only Slurm's name
 )
 
 // Help returns the command "rowel help".

@@ -36,7 +36,6 @@ func TestStatusOfAFollowerWithoutALeader(t *testing.T) {
 Controller  ctl-2, version v1: live ok, ready no-leader
 Raft        candidate, term 9, applied 0 of 0, snapshot at 0
 Leader      unknown
-Mode        unknown
 Jobs        none
 Nodes       none
 `

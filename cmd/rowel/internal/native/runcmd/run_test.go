@@ -63,7 +63,7 @@ func TestAttachTellsHowAJobEndedThatDidNotExit(t *testing.T) {
 		j := clitest.EndedJob(c.state, 0, c.signal)
 		j.Reason, j.Message, j.CancelledBy = c.reason, c.message, "alice"
 		f.Jobs = []*core.Job{j}
-		got := f.Run(t, "run", "--", "true")
+		got := f.Run(t, "attach", "7")
 		if told := strings.TrimSpace(strings.TrimPrefix(got.Stderr, "rowel: ")); got.Code != c.code || told != c.told {
 			t.Errorf("%s: exit code %d, told %q; want %d, %q", c.state, got.Code, told, c.code, c.told)
 		}

@@ -93,7 +93,7 @@ func TestSacctRejectsInvalidOptions(t *testing.T) {
 		"-B":                  "require --jobs",
 		"-f jobs.log":         "--file is not supported",
 	} {
-		rowel.Run(t, strings.Fields("sacct "+options)...).Fails(t, core.ExitUsage, message)
+		rowel.Run(t, strings.Fields("sacct "+options)...).Fails(t, 1, message)
 	}
 	rowel.Accounted(t).Run(t, "sacct", "-M", "other").Fails(t, core.ExitFailure, `No cluster "other" known`)
 }

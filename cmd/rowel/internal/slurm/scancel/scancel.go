@@ -28,7 +28,7 @@ func Command() *cli.Command {
 		Description: command.Manual(`Works like "rowel cancel", with the further options, SCANCEL_ variables and error
 texts of Slurm's scancel. Cancelling an unknown job is not an error.`,
 			`rowel scancel --me --state=PENDING`, "0 every job is cancelled or has finished",
-			"1 at least one could not be cancelled; the others are", command.ExitUsage, command.ExitUnavailable),
+			"1 usage error, or at least one could not be cancelled; the others are", command.ExitUnavailable),
 		Flags: remote.Flags(slices.Concat(jobcmd.CancelFlags(), []cli.Flag{
 			&cli.StringFlag{Name: "wckey", Usage: "`KEY` only jobs with this workload characterization key (default: no filter)"},
 			&cli.BoolFlag{Name: "interactive", Aliases: []string{"i"}, Usage: "ask before each job or step"},

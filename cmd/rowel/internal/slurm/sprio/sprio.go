@@ -38,7 +38,7 @@ Priorities are shown without the base,
 and jobs that are held or wait for a dependency or a begin time are omitted.`,
 			`rowel sprio -l -u alice
 			rowel sprio -h -j 7 -o "%i %Y %F"`,
-			command.ExitDone, command.ExitRefused, command.ExitUsage, command.ExitUnavailable),
+			command.ExitDone, command.ExitSlurmFailed, command.ExitUnavailable),
 		Flags: remote.Flags(append([]cli.Flag{
 			&cli.StringSliceFlag{Name: "jobs", Aliases: []string{"j"}, Usage: "`IDS` only these jobs (default: no filter)"},
 			&cli.StringSliceFlag{
