@@ -49,12 +49,12 @@ func TestLaunchThatHangsIsExplainedAndEnds(t *testing.T) {
 	answer := home.hang()
 
 	inDirectory, toOutput := c.script("directory", "true"), c.script("output", "true")
-	inDirectory.Spec.WorkDir = home.path
+	inDirectory.Spec.WorkDir, inDirectory.Spec.TimeLimit = home.path, time.Hour
 	toOutput.Spec.Output = filepath.Join(home.path, "out")
 	ids := c.submit(inDirectory, toOutput)
 	c.awaitExplanation(ids[0], home.path)
 	c.awaitExplanation(ids[1], toOutput.Spec.Output)
-	c.rowel("update", ids[0].String(), "--time=0:01")
+	c.expire(ids[0])
 	c.cancel(ids[1])
 	for i, want := range []core.JobState{core.JobTimeout, core.JobCancelled} {
 		if job := c.finish(ids[i], hangTimeout); job.State != want {

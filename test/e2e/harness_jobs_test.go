@@ -3,7 +3,6 @@ package e2e
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -70,16 +69,10 @@ func (c *cluster) cancel(ids ...core.JobID) {
 	}
 }
 
-// setTimeLimit changes the time limit of a job through the API, which does not round it to minutes.
-func (c *cluster) setTimeLimit(id core.JobID, limit time.Duration) {
+// expire cuts a job's time limit of an hour to a second. An absolute value would be rounded up to a minute.
+func (c *cluster) expire(id core.JobID) {
 	c.t.Helper()
-	done, err := c.client.Update(c.t.Context(), core.JobSelection{Refs: []core.JobRef{{ID: id}}}, core.JobChanges{TimeLimit: &limit})
-	if err == nil {
-		err = errors.Join(done.Errors...)
-	}
-	if err != nil {
-		c.t.Fatalf("change the time limit of job %d: %v", id, err)
-	}
+	c.rowel("update", id.String(), "--time=-59:59")
 }
 
 func (c *cluster) history() []*core.Job {

@@ -68,7 +68,7 @@ func TestStepsAcrossComponents(t *testing.T) {
 		text, _ := os.ReadFile(filepath.Join(c.dir, name))
 		return string(text)
 	}
-	want := "n1 n2,n3 n2,n3 " + id + " 3 3 3 0 1 2 2 1 1 0 unset unset 3 n1 4 ended +1 is"
+	want := "n1 n[2-3] n[2-3] " + id + " 3 3 3 0 1 2 2 1 1 0 unset unset 3 n1 4 ended +1 is"
 	if got := strings.Join(strings.Fields(read("out")), " "); got != want {
 		t.Errorf("got  %s\nwant %s\n%s", got, want, read("errors"))
 	}

@@ -90,6 +90,7 @@ func TestJobThatNothingCanHoldSaysWhy(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, "")
 	c.addAgent("n1", 2)
+	c.applySpec(queueInfeasible)
 	job := c.script("big", "true")
 	job.Spec.CPUsPerTask = 999
 	id := c.submit(job)[0]

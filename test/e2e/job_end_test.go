@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
@@ -32,6 +33,7 @@ func TestNextJobWaitsForTheTasksOnOtherNodes(t *testing.T) {
 			first := c.script("first", rowel+" run -N1 -n1 -w n2 sh task & "+untilFile("exit"))
 			next := c.script("next", "echo next >> order")
 			first.Spec.Nodes, first.Spec.Tasks, next.Spec.Nodes, next.Spec.Tasks = 2, 2, 2, 2
+			first.Spec.TimeLimit = time.Hour
 			if end == core.JobPreempted {
 				next.Spec.Partition = "urgent"
 			}
@@ -44,7 +46,7 @@ func TestNextJobWaitsForTheTasksOnOtherNodes(t *testing.T) {
 			case core.JobCancelled:
 				c.cancel(id)
 			case core.JobTimeout:
-				c.rowel("update", id.String(), "--time=0:01")
+				c.expire(id)
 			}
 			c.finish(second, hangTimeout)
 			order, _ := os.ReadFile(filepath.Join(c.dir, "order"))

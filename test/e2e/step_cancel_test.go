@@ -6,7 +6,6 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/test/testenv"
@@ -52,7 +51,7 @@ func TestSrunFailsIfItsJobIsStoppedAlthoughItsTasksSucceed(t *testing.T) {
 			job++
 			marks := fmt.Sprint("marks", job)
 			task := fmt.Sprintf(`trap 'echo saved >> %s; exit 0' TERM; echo up >> %[1]s; while :; do sleep 0.05; done`, marks)
-			srun := exec.CommandContext(t.Context(), rowel, "srun", fmt.Sprint("-N", nodes), "--time=10", "sh", "-c", task)
+			srun := exec.CommandContext(t.Context(), rowel, "srun", fmt.Sprint("-N", nodes), "--time=60", "sh", "-c", task)
 			srun.Dir, srun.Env = c.dir, append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","))
 			var stderr strings.Builder
 			srun.Stderr = &stderr
@@ -63,7 +62,7 @@ func TestSrunFailsIfItsJobIsStoppedAlthoughItsTasksSucceed(t *testing.T) {
 			if state == core.JobCancelled {
 				c.rowel("cancel", job.String())
 			} else {
-				c.setTimeLimit(job, time.Second)
+				c.expire(job)
 			}
 			_ = srun.Wait() // the exit code is checked
 			code, saved := srun.ProcessState.ExitCode(), strings.Count(c.contents(marks), "saved")

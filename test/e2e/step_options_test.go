@@ -22,7 +22,7 @@ type stepCase struct {
 
 // stepPrelude defines what the scripts share. "show VARIABLE OPTIONS" prints a variable of each task, by rank.
 const stepPrelude = `#!/bin/bash
-show() { v=$1; shift; srun "$@" bash -c "echo \$SLURM_PROCID \${$v-unset}" | sort -n | cut -d' ' -f2-; }
+show() { v=$1; shift; srun "$@" bash -fc "echo \$SLURM_PROCID \${$v-unset}" | sort -n | cut -d' ' -f2-; }
 await() { for _ in $(seq 600); do eval "$1" && return; sleep 0.05; done; echo "timeout: $1"; }
 # hold OPTIONS starts a step that runs until release.
 hold() { rm -f up stop; srun "$@" sh -c 'touch up; until [ -e stop ]; do sleep 0.05; done' & await '[ -e up ]'; }
