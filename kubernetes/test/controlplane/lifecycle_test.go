@@ -145,7 +145,7 @@ func TestJobEnds(t *testing.T) {
 			s.submit("short", "args: [sleep]", "timeLimit: 2s")
 			s.submit("shortened", "args: [sleep]", "timeLimit: 1h")
 			s.awaitPod("shortened", 1, 0, corev1.PodRunning)
-			s.rowelCommand("scontrol", "update", "JobId="+s.record("shortened").ID.String(), "TimeLimit-=59:59")
+			s.rowelCommand("update", s.record("shortened").ID.String(), "--time=-59:59")
 			s.awaitEnd("short", "TIMEOUT", "time limit of 2s")
 			s.awaitEnd("shortened", "TIMEOUT", "time limit")
 		},
