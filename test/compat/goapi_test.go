@@ -23,6 +23,10 @@ const module = "github.com/rowelhq/rowel"
 // intendedChanges are the changes that apidiff calls incompatible, as regular expressions, with their reasons.
 var intendedChanges = map[string]string{
 	`^Rowel/(core/wire\.FeatureLevel|sdk/abi\.Minor): value changed`: "that is the purpose of the name",
+
+	`\.(SpecLevel|Preserves|PreserveDefaults|PreserveDefaultsOf|PreserveStrictDefaults): removed`: "they kept the defaults of earlier levels",
+
+	`\.(ProratesShards|SlurmSprio): removed`: "they resolved the strict mode, and the key now says it all",
 }
 
 func isIntended(change string) bool {

@@ -127,8 +127,8 @@ func TestPlacementOnTwoSockets(t *testing.T) {
 		{"--gpus=2 --ntasks-per-gpu=2", "srun $gpus", "0: 0|1: 0|2: 1|3: 1"},
 		{"-n2 --gres=gpu:2 --gpus-per-node=2 --gpu-bind=map_gpu:1,0", "srun $gpus", "0: 1|1: 0"},
 		{"-n2 --gres=gpu:2", "srun --tres-bind=gres/gpu:per_task:1 $gpus", "0: 0|1: 1"},
-		{"--gres=gpu:2", "srun --gres=none $gpus; env | grep -c ROCR", "0|0: NoDevFiles"},
-		{"--gres=gpu:2", "CUDA_VISIBLE_DEVICES=1 srun $gpus; CUDA_VISIBLE_DEVICES=3 srun $gpus", "0: 0,1|0: 1"},
+		{"--gres=gpu:2", "srun --gres=none $gpus; env | grep -c ROCR", "0|0:"},
+		{"--gres=gpu:2", "CUDA_VISIBLE_DEVICES=1 srun $gpus; CUDA_VISIBLE_DEVICES=3 srun $gpus", "0: 0,1|0: 0,1"},
 	})
 }
 
@@ -157,7 +157,7 @@ func TestIsolatedJobOpensOnlyItsOwnGPU(t *testing.T) {
 	hardwareCluster(t, tree, "isolate_gpus = true").runHardwareCases([]hardwareCase{
 		{"--gres=gpu:full:1", script, "0: 1 0 full"},
 		{"--gres=gpu:zero:1", script, "0: 0 0 zero"},
-		{"", script, "0: NoDevFiles"},
+		{"", script, "0:"},
 		{"--gres=gpu:2", script, "0: 0,1 0,1 zero full"},
 	})
 }

@@ -27,7 +27,6 @@ touch up; `+awaitFile("end")+"; exit 3\n", 0o644)
 	c.wantLines("submit --parsable -n1 : -N2 -t 7 het.sh :", "1")
 	c.wantLines("squeue -h -j 1 -o %i,%A,%j,%D,%l", "1+0,1,first,1,5:00 1+1,2,second,2,7:00")
 	c.wantLines("squeue -h -j 1+1 -O hetjobid,hetjoboffset,hetjobidset,batchflag", "1 1 1-2 1")
-	c.wantLines("sprio -h -j 1+1 -o %i", "1+1")
 	refused("scancel 1+1", "name the whole job")
 	refused("submit -d afterok:1+1 --wrap true", "by its own job ID")
 	c.rowel("scontrol", "update", "JobId=1", "TimeLimit=+10")
@@ -47,7 +46,10 @@ touch up; `+awaitFile("end")+"; exit 3\n", 0o644)
 	if to := w.want(303, "", "POST /jobs/1+1/release", owner).Header.Get("Location"); !strings.HasPrefix(to, "/jobs/1+1?") {
 		t.Errorf("the action leads to %s", to)
 	}
+	c.rowel("scontrol", "update", "PartitionName=main", "State=DOWN") // sprio omits held jobs
 	c.rowel("release", "1+0")
+	c.wantLines("sprio -h -j 1+1 -o %i", "1+1")
+	c.rowel("scontrol", "update", "PartitionName=main", "State=UP")
 	c.waitForFile("up")
 	c.wantLines("logs 1+1", "2 2 2 2 :")
 	w.want(200, "2 2 2 2 :", "GET /jobs/1/output", owner)

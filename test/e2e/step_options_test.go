@@ -44,18 +44,20 @@ var stepCases = []stepCase{
 	{"overcommit", `srun -N1 -n5 true || echo refused; srun -N1 -n5 -O echo x`, "refused x x x x x"},
 	{
 		"exact exclusive whole immediate",
-		`hold -wn1 -n1 -c3 --exact; busy -wn1 -n1 -c2 --exact; busy -wn1 -n1 -c1 --exclusive; busy -wn1 -n1 -c1 --exact --whole
-		SLURM_EXIT_IMMEDIATE=9 srun -I -wn1 -n1 -c2 --exact true; echo $?; release`,
+		`one='-wn1 -n1 --mem=10 --gres=none'
+		hold $one -c3 --exact; busy $one -c2 --exact; busy $one -c1 --exclusive; busy $one -c1 --exact --whole
+		SLURM_EXIT_IMMEDIATE=9 srun -I $one -c2 --exact true; echo $?; release`,
 		"busy free busy 9",
 	},
 	{
 		"overlap oversubscribe external-launcher",
 		`hold -c2 --exact; for o in --overlap --oversubscribe --external-launcher; do busy --exact $o; done; busy; release`,
-		"free free free free",
+		"free free free busy",
 	},
 	{
 		"mem mem-per-cpu mem-per-gpu",
-		`hold -wn1 -n1 -c1 --exact --mem=600; for o in --mem=300 --mem=500 --mem-per-cpu=500 '-G1 --mem-per-gpu=500'; do busy -wn1 -n1 -c1 --exact $o; done
+		`hold -wn1 -n1 -c1 --exact --mem=600 --gres=none
+		for o in --mem=300 --mem=500 --mem-per-cpu=500 '-G1 --mem-per-gpu=500'; do busy -wn1 -n1 -c1 --exact $o; done
 		release; srun --mem=2G true || echo refused`,
 		"free busy busy busy refused",
 	},
@@ -63,7 +65,8 @@ var stepCases = []stepCase{
 		"gres gpus gpus-per-node gpus-per-task ntasks-per-gpu cpus-per-gpu",
 		`for o in "" --gres=gpu:1 -G1 --gpus-per-node=1 --gpus-per-task=1 --ntasks-per-gpu=2; do show CUDA_VISIBLE_DEVICES -N1 -n2 $o; done
 		show SLURM_STEP_GPUS -n1 --gres=none; show SLURM_CPUS_ON_NODE -n1 --exact -G1 --cpus-per-gpu=3
-		hold -wn2 -n1 --gres=gpu:1; show CUDA_VISIBLE_DEVICES -wn2 -n1 --gres=gpu:1; release; srun --gres=gpu:3 true || echo refused`,
+		one='-wn2 -n1 --exact --mem=10 --gres=gpu:1'; hold $one; show CUDA_VISIBLE_DEVICES $one; release
+		srun --gres=gpu:3 true || echo refused`,
 		"0,1 0,1 0 0 0 0 0 0 0 1 0 0 unset 3 1 refused",
 	},
 	{"time", `srun -t0:01 sleep 60 2>e; echo $?; grep -c 'CANCELLED AT .* DUE TO TIME LIMIT' e`, "143 1"},

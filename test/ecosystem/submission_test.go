@@ -2,9 +2,9 @@ package ecosystem
 
 import "testing"
 
-// Where Slurm refuses or acts silently, Rowel's default is to warn.
+// Rowel warns where Slurm acts silently, and where a site lets jobs wait for nodes that do not exist yet.
 func TestSubmissionWarnings(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, defaultSpec, []string{"n0", "n1"})
+	c := startCluster(t, defaultSpec+"jobs { refuse_infeasible = false }\n", []string{"n0", "n1"})
 	c.want(t, readFile(t, "testdata/submission.sh"), readFile(t, "testdata/submission.want"))
 }
