@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // chosen returns the names of the suites that run for a reason that begins with a text.

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/rowelhq/rowel/test/testenv"
 )
 
 // The files on which several suites depend.

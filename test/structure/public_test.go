@@ -1,11 +1,6 @@
 package structure
 
 import (
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"maps"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
