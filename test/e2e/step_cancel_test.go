@@ -84,7 +84,7 @@ func TestAllocationThatIsCancelledAsItsCommandSucceeds(t *testing.T) {
 		salloc := exec.CommandContext(t.Context(), rowel, "salloc", "sh", "-c", fmt.Sprint(`trap "" HUP; `, rowel, " cancel ", job))
 		salloc.Dir, salloc.Env = c.dir, append(os.Environ(), "ROWEL_ADDR="+strings.Join(c.addresses(), ","))
 		out, _ := salloc.CombinedOutput() // the exit code is checked
-		if code := salloc.ProcessState.ExitCode(); code != 1 || !strings.Contains(string(out), "ended as CANCELLED") {
+		if code := salloc.ProcessState.ExitCode(); code != 1 || !strings.Contains(string(out), "has been revoked") {
 			t.Fatalf("salloc of job %d exited with %d\n%s", job, code, out)
 		}
 	}
