@@ -206,7 +206,10 @@ func (c *cluster) awaitUpgradedSpec(release testenv.Version, released string) {
 	for _, key := range keys {
 		c.await(strings.ReplaceAll(key, " ", " +"), "export")
 	}
-	words := func(text string) string { return strings.Join(strings.Fields(text), " ") + " " }
+	comments := regexp.MustCompile(`(?m)^#.*`) // older exports lack those that mark the beginning and the end
+	words := func(text string) string {
+		return strings.Join(strings.Fields(comments.ReplaceAllString(text, "")), " ") + " "
+	}
 	export := c.rowel("export")
 	others := words(export)
 	for _, key := range keys {

@@ -143,7 +143,7 @@ var stepCases = []stepCase{
 		show A -n2 --task-prolog=./tp --task-epilog=./te; echo ended*; srun -n1 --prolog=./h --epilog=./h echo task`,
 		"0 1 ended0 ended1 hook 1 echo task task hook 1 echo task",
 	},
-	{"verbose quiet", `srun -v -n1 true 2>&1 | grep -c 'on node n1: task 0'; srun -N3 -n1 true 2>&1 | wc -l; srun -Q -N3 -n1 true 2>&1 | wc -l`, "1 1 0"},
+	{"verbose quiet", `srun -v -n1 true 2>&1 | grep -c 'on host n1, 1 tasks: 0'; srun -N3 -n1 true 2>&1 | wc -l; srun -Q -N3 -n1 true 2>&1 | wc -l`, "1 1 0"},
 	{
 		"ignore-signals",
 		`srun --ignore-signals=HUP -n1 bash -c 'trap "exit 4" USR1; touch up; sleep 60 & wait' &
