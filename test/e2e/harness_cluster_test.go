@@ -19,7 +19,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	api "github.com/rowelhq/rowel/core/api/client"
-	"github.com/rowelhq/rowel/test/testenv"
 	"github.com/rowelhq/rowel/test/testguest"
 )
 
@@ -132,8 +131,7 @@ func (c *cluster) addresses() []string {
 // addAgent starts an agent that says it has so many CPUs, with more settings of its block.
 func (c *cluster) addAgent(name string, cpus int, settings ...string) *process {
 	c.t.Helper()
-	hasSocket := strings.Contains(strings.Join(settings, "\n"), "socket =")
-	if !hasSocket && !testenv.IsFirstRelease(c.binary) { // 0.1.0 has neither the key nor the socket
+	if !strings.Contains(strings.Join(settings, "\n"), "socket =") {
 		settings = append([]string{`socket = "none"`}, settings...) // first, as settings may open other blocks
 	}
 	if !strings.Contains(strings.Join(settings, "\n"), "kill_wait") {

@@ -69,6 +69,12 @@ func (c *cluster) cancel(ids ...core.JobID) {
 	}
 }
 
+// expire cuts a job's time limit of an hour to a second. An absolute value would be rounded up to a minute.
+func (c *cluster) expire(id core.JobID) {
+	c.t.Helper()
+	c.rowel("update", id.String(), "--time=-59:59")
+}
+
 func (c *cluster) history() []*core.Job {
 	c.t.Helper()
 	jobs, truncated, err := c.client.History(c.t.Context(), api.HistoryFilter{Limit: 100_000})
