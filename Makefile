@@ -18,7 +18,7 @@ build: ## build bin/rowel, bin/rowel-lite, the shipped plugins and, with libpmix
 		echo "The optional PMIx helper was not built; for the reason, run: bin/rowel pmix-helper"
 
 demo: build ## run examples/hello.sh as a job on a temporary single-process cluster
-	bin/rowel dev --strict --port 0 --wasm -- examples/hello.sh
+	bin/rowel dev --port 0 --wasm -- examples/hello.sh
 
 test: plugins ## run the quick tests; TESTFLAGS=-v passes flags to go test
 	@test/scripts/progress.sh 'the tests' go list -v -export -test ./...

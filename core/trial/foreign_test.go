@@ -69,7 +69,7 @@ func compileAssemblyScript(t *testing.T, name string) []byte {
 
 func TestPolicyInAssemblyScriptBreaksNoRuleAndPlansAsTheSameInGo(t *testing.T) {
 	testenv.Slow(t)
-	keepsOrder(t, compileAssemblyScript(t, "strict"))
+	keepsOrder(t, compileAssemblyScript(t, "inorder"))
 }
 
 func TestCheckInAssemblyScriptBreaksNoRule(t *testing.T) {
@@ -79,7 +79,7 @@ func TestCheckInAssemblyScriptBreaksNoRule(t *testing.T) {
 
 func TestPolicyInCBreaksNoRuleAndPlansAsTheSameInGo(t *testing.T) {
 	testenv.Slow(t)
-	keepsOrder(t, compileC(t, "strict"))
+	keepsOrder(t, compileC(t, "inorder"))
 }
 
 func TestPoliciesInOtherLanguagesChooseGPUsAndVictims(t *testing.T) {
@@ -108,15 +108,15 @@ func makesChoices(t *testing.T, module []byte) {
 	}
 }
 
-// keepsOrder holds a policy in another language against strict in Go, plan by plan.
+// keepsOrder holds a policy in another language against inorder in Go, plan by plan.
 func keepsOrder(t *testing.T, module []byte) {
 	t.Helper()
 	c := config(t)
-	report, err := Check(t.Context(), "strict.wasm", module, c)
+	report, err := Check(t.Context(), "inorder.wasm", module, c)
 	if err != nil || len(report.Problems) > 0 || len(report.Calls) != 6 {
 		t.Fatalf("%v, %+v", err, report)
 	}
-	p, err := c.Host.Load(t.Context(), "strict.wasm", module, plugin.Limits{})
+	p, err := c.Host.Load(t.Context(), "inorder.wasm", module, plugin.Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +130,7 @@ func keepsOrder(t *testing.T, module []byte) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := sdk.Run(strict, picture)
+		want := sdk.Run(inorder, picture)
 		if len(want.Nodes) == 0 {
 			want.Nodes = got.Nodes // nil or empty
 		}
@@ -148,8 +148,8 @@ func keepsOrder(t *testing.T, module []byte) {
 	}
 }
 
-// strict is the policy of sdk/c/strict.c.
-func strict(c *sdk.Cycle) {
+// inorder is the policy of sdk/c/inorder.c.
+func inorder(c *sdk.Cycle) {
 	stopped := false
 	for _, job := range backfill.Queue(c.Picture) {
 		for !stopped && c.Left(job) > 0 && c.Start(job, firstFit(c, job)...) {
@@ -191,7 +191,7 @@ func nextFree(free []uint32, need uint32, n int) int {
 // BenchmarkPolicyInC compares the policy in C with the same in Go run natively: 1,000 idle nodes, which it
 // fills, and 10,000 jobs, which stand in order already.
 func BenchmarkPolicyInC(b *testing.B) {
-	p, err := config(b).Host.Load(b.Context(), "strict.wasm", compileC(b, "strict"), plugin.Limits{})
+	p, err := config(b).Host.Load(b.Context(), "inorder.wasm", compileC(b, "inorder"), plugin.Limits{})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -201,7 +201,7 @@ func BenchmarkPolicyInC(b *testing.B) {
 	var ratios []float64
 	for b.Loop() {
 		began := time.Now()
-		sdk.Run(strict, picture)
+		sdk.Run(inorder, picture)
 		middle := time.Now()
 		if _, err := p.Cycle(b.Context(), picture); err != nil {
 			b.Fatal(err)

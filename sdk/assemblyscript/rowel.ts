@@ -1,6 +1,6 @@
 // The AssemblyScript SDK for Rowel plugins. docs/plugins/abi.md specifies the records.
 //
-//   asc strict.ts -O3 --runtime stub --use abort=rowel/failed -o strict.wasm
+//   asc inorder.ts -O3 --runtime stub --use abort=rowel/failed -o inorder.wasm
 //
 // The stub runtime frees nothing. Large answers reuse a Room; the host replaces an instance before other
 // allocations fill its memory.

@@ -1,9 +1,9 @@
-/* Strict is a policy in C: jobs start in priority order, and none overtakes a blocked job.
+/* Inorder is a policy in C: jobs start in priority order, and none overtakes a blocked job.
  * A job with the hint wait-for is deferred. */
 #include "rowel.h"
 
-ROWEL_PLUGIN("{\"abi\":1,\"kind\":\"policy\",\"name\":\"strict-c\",\"version\":\"1.0.0\","
-             "\"inputs\":[\"jobs\"],\"description\":\"Strict order: nobody overtakes.\"}")
+ROWEL_PLUGIN("{\"abi\":1,\"kind\":\"policy\",\"name\":\"inorder-c\",\"version\":\"1.0.0\","
+             "\"inputs\":[\"jobs\"],\"description\":\"Priority order without backfill.\"}")
 
 static rowel_picture p;
 static uint32_t *order, *cpus, *memory, *chosen;

@@ -1,11 +1,11 @@
-// Strict is a policy in AssemblyScript: jobs start in priority order, and none overtakes a blocked job.
+// Inorder is a policy in AssemblyScript: jobs start in priority order, and none overtakes a blocked job.
 // A job with the hint wait-for is deferred.
 import { alloc, text, open, Because, MINOR, Picture, Plan, Room, Words } from "./rowel";
 
 export function rowel_abi_v1(): i32 { return MINOR; }
 export function rowel_alloc(size: u32): usize { return alloc(size); }
 export function rowel_describe(): u64 {
-  return text('{"abi":1,"kind":"policy","name":"strict-as","version":"1.0.0","inputs":["jobs"],"description":"Strict order: nobody overtakes."}');
+  return text('{"abi":1,"kind":"policy","name":"inorder-as","version":"1.0.0","inputs":["jobs"],"description":"Priority order without backfill."}');
 }
 
 const plan = new Plan();
