@@ -56,9 +56,10 @@ func TestSyntaxErrorInJSONNamesItsLine(t *testing.T) {
 	for text, says := range map[string]string{
 		"{\n  \"a\": 1,\n}\n":            "line 2, column 9: trailing comma",
 		"\ufeff{\"a\": [\r\n1,\r\n]}":    "line 2, column 2: trailing comma",
+		"\xff\xfe[\x001\x00,\x00]\x00":   "line 1, column 3: trailing comma",
 		"{\n  \"a\": 1\n  \"b\": 2\n}\n": "line 3, column 3: invalid character",
 		"{\n  \"a\": 1\n":                "line 2, column 9: unexpected end",
-		"{}\n# note\n":                   "line 2, column 1: invalid character",
+		"{}\n# note\n":                   "line 2, column 1: unexpected data",
 	} {
 		path := clitest.WriteFile(t, filepath.Join(t.TempDir(), "config.json"), text)
 		for _, r := range []clitest.Result{
@@ -77,6 +78,9 @@ func TestInvisibleCharactersAreNamed(t *testing.T) {
 		{"submit", "#!/bin/sh\r#SBATCH -N2\rtrue", "carriage return"},
 		{"submit", "#!/usr/bin/env\u00a0bash\ntrue\n", "no-break space"},
 		{"submit", "\ufeff#!/bin/sh\n#SBATCH -N2\ntrue\n", "byte order mark"},
+		{"submit", "\xff\xfe#\x00!\x00", "save the file as UTF-8"},
+		{"submit --wrap true --export-file", "\ufeffA=1\x00", "byte order mark"},
+		{"submit --wrap true --nodefile", "n\x001\x00", "NUL byte"},
 		{"submit --wrap true --nodefile", "n1\u00a0n2", "no-break space"},
 		{"simulate --trace", "; MaxProcs: 4\r1 0 0 10 4 0 0 4 300 0 1 3\r", "carriage return"},
 		{"plugin activate p@1.0.0 --config", "{\u00a0}", "no-break space"},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"connectrpc.com/connect"
+
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/inputfile"
@@ -72,11 +73,11 @@ func (s setupService) readSetup(ctx context.Context) (*wire.GetSetupResponse, er
 		forAgents := filepath.Ext(name) == ".hcl" && strings.HasPrefix(name, "agent-")
 		forControllers := filepath.Ext(name) == ".hcl" || filepath.Ext(name) == ".pub"
 		if err == nil && (forAgents || (id.controller && forControllers)) {
-			answer.Files[name], err = inputfile.ReadSmall(filepath.Join(fleet.JoinDir, name))
+			answer.Files[name], err = inputfile.ReadSmallText(filepath.Join(fleet.JoinDir, name))
 		}
 	}
 	if err == nil && id.controller && fleet.CAKeyFile != "" {
-		answer.CaKey, err = inputfile.ReadSmall(fleet.CAKeyFile)
+		answer.CaKey, err = inputfile.ReadSmallText(fleet.CAKeyFile)
 	}
 	if err != nil {
 		return nil, core.Refuse(core.Conflict, "join_files_unreadable", s.server.config.Name, err)
@@ -88,7 +89,7 @@ func (s setupService) readSetup(ctx context.Context) (*wire.GetSetupResponse, er
 func readableFiles(paths []string) map[string][]byte {
 	files := map[string][]byte{}
 	for _, path := range paths {
-		if contents, err := inputfile.ReadSmall(path); err == nil {
+		if contents, err := inputfile.Read(path, inputfile.MaxSmallBytes); err == nil {
 			files[path] = contents
 		}
 	}

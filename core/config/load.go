@@ -16,7 +16,7 @@ import (
 // Load reads, decodes and checks a file. The error is Problems when the file can be read
 // and is wrong, and otherwise names the path.
 func Load(path string) (*Config, error) {
-	src, err := inputfile.ReadSmall(path)
+	src, err := inputfile.ReadSmallText(path)
 	if err != nil {
 		return nil, fmt.Errorf("read configuration: %w", err)
 	}

@@ -9,8 +9,6 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-
-	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // retiredKey is a key that files of earlier releases may have. It is accepted, and has no effect.
@@ -54,7 +52,7 @@ func isRetired(key string) bool {
 // RetiredKeys returns a warning for each retired key in a valid configuration or specification.
 func RetiredKeys(filename string, src []byte) (warnings []string) {
 	var tree map[string]any
-	if json.Unmarshal(inputfile.TrimBOM(src), &tree) != nil {
+	if json.Unmarshal(src, &tree) != nil {
 		body, err := parseHCL(filename, src)
 		if err != nil {
 			return nil

@@ -12,7 +12,7 @@ func TestRetiredKeysAreAcceptedAndReportedOnce(t *testing.T) {
 		`slurm { strict = false }`:   {"slurm.strict is retired"},
 		`{"slurm":{"strict":false}}`: {"slurm.strict is retired"},
 
-		"\ufeffslurm {\r\n  private_tmpdir = true\r\n}\r\n":                                                 {"agent.private_dirs"},
+		"slurm {\r\n  private_tmpdir = true\r\n}\r\n":                                                       {"agent.private_dirs"},
 		`{"priority":{"slurm_sprio":false},"partitions":[{"name":"a","jobs":{"prefer_most_nodes":false}}]}`: {"--use-min-nodes", "sprio omits"},
 		"jobs { prefer_most_nodes = false }\npartition \"a\" {\n jobs { prefer_most_nodes = false }\n}":     {"--use-min-nodes"},
 	} {

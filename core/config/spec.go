@@ -31,7 +31,6 @@ func ParseSections(filename string, src []byte, sections []string, current *core
 	spec := &core.ClusterSpec{}
 	var problems Problems
 	at := source{file: filename, keys: map[string]hcl.Range{}}
-	src = inputfile.TrimBOM(src)
 	if strings.EqualFold(filepath.Ext(filename), ".json") || bytes.HasPrefix(bytes.TrimSpace(src), []byte("{")) {
 		if problem := inputfile.CheckJSON(src); problem != nil {
 			return nil, textProblem(filename, problem)
@@ -81,33 +80,21 @@ func ParseSections(filename string, src []byte, sections []string, current *core
 func decodeJSON(src []byte, spec *core.ClusterSpec) error {
 	decoder := json.NewDecoder(bytes.NewReader(src))
 	decoder.DisallowUnknownFields()
-	switch err := decoder.Decode(spec); {
-	case errors.Is(err, io.EOF):
+	err := decoder.Decode(spec)
+	if errors.Is(err, io.EOF) {
 		return errors.New("the file is empty")
-	case err != nil:
-		return err
 	}
-	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("unexpected data after the specification")
-	}
-	return nil
+	return err
 }
 
 // jsonRange returns where an error of encoding/json is, as far as it says so.
 func jsonRange(filename string, src []byte, err error) hcl.Range {
 	at := hcl.Range{Filename: filename}
-	var syntax *json.SyntaxError
-	var mismatch *json.UnmarshalTypeError
-	offset := int64(0)
-	switch {
-	case errors.As(err, &syntax):
-		offset = syntax.Offset
-	case errors.As(err, &mismatch):
-		offset = mismatch.Offset
-	default:
+	mismatch, found := errors.AsType[*json.UnmarshalTypeError](err)
+	if !found {
 		return at
 	}
-	before := src[:min(offset, int64(len(src)))]
+	before := src[:min(mismatch.Offset, int64(len(src)))]
 	at.Start.Line = bytes.Count(before, []byte("\n")) + 1
 	at.Start.Column = len(before) - bytes.LastIndexByte(before, '\n')
 	return at

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
-
-	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // A file of HCL that is cut between two blocks is still valid. These comments show that an exported one is not whole.
@@ -22,7 +20,7 @@ func MarkSpec(text []byte) []byte {
 
 // LacksEnd reports whether a file has the first comment of MarkSpec, and not the last after it.
 func LacksEnd(src []byte) (open bool) {
-	for line := range bytes.Lines(inputfile.TrimBOM(src)) {
+	for line := range bytes.Lines(src) {
 		if line = bytes.TrimSpace(line); !bytes.HasPrefix(line, []byte("#")) {
 			continue
 		}
@@ -35,7 +33,7 @@ func LacksEnd(src []byte) (open bool) {
 // SetsNothing reports whether a file that ParseSpec accepts has no block and no key.
 func SetsNothing(src []byte) bool {
 	var keys map[string]json.RawMessage
-	if json.Unmarshal(inputfile.TrimBOM(src), &keys) == nil {
+	if json.Unmarshal(src, &keys) == nil {
 		return len(keys) == 0
 	}
 	body, err := parseHCL("", src)

@@ -22,7 +22,6 @@ const (
 
 // parseHCL parses a file within the limits. The error is Problems.
 func parseHCL(filename string, src []byte) (*hclsyntax.Body, error) {
-	src = inputfile.TrimBOM(src)
 	if problem := inputfile.CheckLines(src); problem != nil {
 		return nil, textProblem(filename, problem)
 	}
@@ -96,10 +95,7 @@ func checkTokenCount(src []byte, most int) *inputfile.TextError {
 			count++
 		}
 		inWord = word
-		switch {
-		case r == 0:
-			return inputfile.ErrorAt(src, i, "NUL byte: this is not a text file")
-		case count > most:
+		if count > most {
 			return inputfile.ErrorAt(src, i, "file too large: the limit is %d words and symbols", most)
 		}
 	}

@@ -27,7 +27,7 @@ func TestUnreadableTextIsRefusedWithItsCause(t *testing.T) {
 		"# site\ra = 1\r":                              "1:7: carriage return",
 		"\na\u00a0= 1":                                 "2:2: no-break space",
 		"a = \u201cb\u201d":                            "typographic quote",
-		"\xff\xfea\x00":                                "UTF-16",
+		"a\x00=\x00":                                   "1:2: NUL byte",
 
 		"a = " + strings.Repeat("[for x in [1,2,3,4] : ", 20) + "x" + strings.Repeat("]", 20):      "for expressions too large",
 		"a = " + strings.Repeat("[for x in ", 40) + `["a"]` + strings.Repeat(` : "${x}${x}"]`, 40): "for expressions too large",
@@ -48,7 +48,7 @@ func TestUnreadableTextIsRefusedWithItsCause(t *testing.T) {
 }
 
 func TestLimitsAcceptOrdinaryFiles(t *testing.T) {
-	text := "\ufeff# no-break\u00a0space " + strings.Repeat("[", 100) + "\r\n"
+	text := "# no-break\u00a0space " + strings.Repeat("[", 100) + "\r\n"
 	for i := range 500 {
 		text += fmt.Sprintf("account \"a%d\" {} # comment\r\n", i)
 	}
@@ -56,7 +56,7 @@ func TestLimitsAcceptOrdinaryFiles(t *testing.T) {
 		t.Error(err)
 	}
 	for _, name := range []string{"f.json", "F.JSON", "standard input"} {
-		if _, err := config.ParseSpec(name, []byte("\ufeff{}\r\n")); err != nil {
+		if _, err := config.ParseSpec(name, []byte("{}\r\n")); err != nil {
 			t.Error(err)
 		}
 	}

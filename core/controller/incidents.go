@@ -58,7 +58,7 @@ type restingHandover struct {
 // loadExit reads what saveExit has written. A file that is missing or corrupt only costs a warning.
 func (n *incidents) loadExit(path string) {
 	var exit incident
-	if text, err := inputfile.ReadSmall(path); err == nil && json.Unmarshal(text, &exit) == nil && exit.Loop != "" {
+	if text, err := inputfile.ReadSmallText(path); err == nil && json.Unmarshal(text, &exit) == nil && exit.Loop != "" {
 		n.exit = &exit
 	}
 }

@@ -108,7 +108,7 @@ func (s *seeder) plant(ctx context.Context, seed config.Seed, by string) error {
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	installed, err := s.api.InstallPlugin(ctx, by, seed.Name, module, string(signature))
+	installed, err := s.api.InstallPlugin(ctx, by, seed.Name, module, string(inputfile.Decode(signature)))
 	if err != nil {
 		return err
 	}

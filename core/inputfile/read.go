@@ -1,4 +1,4 @@
-// Package inputfile reads files that users name, within size limits, and diagnoses text that
+// Package inputfile reads files that users name, within size limits, decodes their text, and diagnoses text that
 // an editor has made unreadable. It serves the command line and the parsers under core, and is
 // not an API for other modules. docs/cli.md lists the limits.
 package inputfile
@@ -17,7 +17,7 @@ const MaxSmallBytes = 1 << 20
 // MaxHostFileBytes bounds the files of node names that scontrol and scancel read, which may have a line for each task.
 const MaxHostFileBytes = 16 << 20
 
-// Read returns the contents of a file of at most limit bytes. Errors name the path.
+// Read returns the bytes of a file of at most limit bytes. Errors name the path.
 func Read(path string, limit int64) ([]byte, error) {
 	file, err := Open(path, limit)
 	if err != nil {
@@ -27,16 +27,25 @@ func Read(path string, limit int64) ([]byte, error) {
 	return io.ReadAll(file)
 }
 
-// ReadSmall is Read with the limit MaxSmallBytes.
-func ReadSmall(path string) ([]byte, error) { return Read(path, MaxSmallBytes) }
+// ReadText is Read for a text file: see Text. The limit counts the bytes of the file.
+func ReadText(path string, limit int64) ([]byte, error) {
+	file, err := Read(path, limit)
+	if err != nil {
+		return nil, err
+	}
+	return Decode(file), nil
+}
 
-// ReadKeyPair is tls.LoadX509KeyPair with the limit MaxSmallBytes.
+// ReadSmallText is ReadText with the limit MaxSmallBytes.
+func ReadSmallText(path string) ([]byte, error) { return ReadText(path, MaxSmallBytes) }
+
+// ReadKeyPair is tls.LoadX509KeyPair with ReadSmallText.
 func ReadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
-	cert, err := ReadSmall(certFile)
+	cert, err := ReadSmallText(certFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	key, err := ReadSmall(keyFile)
+	key, err := ReadSmallText(keyFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}

@@ -2,11 +2,13 @@ package inputfile
 
 import (
 	"bytes"
-	"encoding/json"
-	"errors"
 	"fmt"
+	"io"
 	"unicode"
 	"unicode/utf8"
+
+	textunicode "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // MaxDepth bounds the nesting of HCL and JSON.
@@ -38,23 +40,32 @@ func TooDeep(src []byte, offset int) *TextError {
 	return ErrorAt(src, offset, "nesting too deep: the limit is %d levels", MaxDepth)
 }
 
-// TrimBOM removes a leading UTF-8 byte order mark.
-func TrimBOM(src []byte) []byte { return bytes.TrimPrefix(src, []byte("\ufeff")) }
-
-// CheckEncoding refuses UTF-16, with or without a byte order mark.
-func CheckEncoding(src []byte) *TextError {
-	marked := bytes.HasPrefix(src, []byte("\xff\xfe")) || bytes.HasPrefix(src, []byte("\xfe\xff"))
-	if marked || len(src) >= 4 && (src[0]|src[2] == 0) != (src[1]|src[3] == 0) {
-		return ErrorAt(src, 0, "the file is encoded as UTF-16: save it as UTF-8")
-	}
-	return nil
+// Text returns a reader of the text in a file. A byte order mark is dropped, and selects UTF-8 or UTF-16. All other bytes
+// pass unchanged, also invalid UTF-8, so that each parser decides about those. Parsers take text, and never decode.
+func Text(file io.Reader) io.Reader {
+	return transform.NewReader(file, textunicode.BOMOverride(transform.Nop))
 }
 
-// CheckLines refuses UTF-16, and carriage returns that do not precede a line feed or the end:
+// Decode is Text for a file in memory.
+func Decode(file []byte) []byte {
+	text, _ := io.ReadAll(Text(bytes.NewReader(file))) // neither the reader nor the decoders fail
+	return text
+}
+
+// CheckStart is for scripts and environments, which stay bytes. It refuses a first character that would hide the
+// interpreter or change a name, as every byte order mark does.
+func CheckStart(src []byte) *TextError {
+	if r, size := utf8.DecodeRune(src); r == utf8.RuneError && size == 1 {
+		return ErrorAt(src, 0, "invalid UTF-8: save the file as UTF-8 without BOM")
+	}
+	return CheckCharacter(src, 0)
+}
+
+// CheckLines refuses NUL bytes, and carriage returns that do not precede a line feed or the end:
 // with those, a comment in the first line would hide the whole file.
 func CheckLines(src []byte) *TextError {
-	if problem := CheckEncoding(src); problem != nil {
-		return problem
+	if at := bytes.IndexByte(src, 0); at >= 0 {
+		return CheckCharacter(src, at)
 	}
 	for i := range len(src) - 1 {
 		if src[i] == '\r' && src[i+1] != '\n' && src[i+1] != '\r' {
@@ -67,6 +78,8 @@ func CheckLines(src []byte) *TextError {
 // CheckCharacter refuses the character at an offset if it is invisible or only resembles ASCII.
 func CheckCharacter(src []byte, offset int) *TextError {
 	switch r, _ := utf8.DecodeRune(src[offset:]); {
+	case r == 0:
+		return ErrorAt(src, offset, "NUL byte: save the file as UTF-8 text")
 	case r < utf8.RuneSelf:
 	case r == '\u00a0', r == '\u2007', r == '\u202f':
 		return ErrorAt(src, offset, "no-break space (%U): replace it with a plain space", r)
@@ -90,57 +103,4 @@ func CheckCharacters(src []byte) *TextError {
 		}
 	}
 	return nil
-}
-
-// CheckJSON checks the encoding, the nesting and the characters outside strings. It does not check the syntax.
-func CheckJSON(src []byte) *TextError {
-	problem, depth, quoted := CheckEncoding(src), 0, false
-	for i := 0; i < len(src) && problem == nil; i++ {
-		switch b := src[i]; {
-		case b == '"':
-			quoted = !quoted
-		case quoted && b == '\\':
-			i++
-		case quoted:
-		case b == '[', b == '{':
-			if depth++; depth > MaxDepth {
-				problem = TooDeep(src, i)
-			}
-		case b == ']', b == '}':
-			depth--
-		default:
-			problem = CheckCharacter(src, i)
-		}
-	}
-	return problem
-}
-
-// CheckJSONSyntax is CheckJSON with the syntax. It accepts a blank text, whose meaning is the caller's to decide.
-func CheckJSONSyntax(src []byte) *TextError {
-	if problem := CheckJSON(src); problem != nil || len(bytes.TrimSpace(src)) == 0 {
-		return problem
-	}
-	syntax, found := errors.AsType[*json.SyntaxError](json.Unmarshal(src, new(json.RawMessage)))
-	if !found {
-		return nil
-	}
-	at := min(max(int(syntax.Offset)-1, 0), len(src)-1)
-	before := bytes.TrimRight(src[:at], " \t\r\n")
-	if (src[at] == '}' || src[at] == ']') && bytes.HasSuffix(before, []byte(",")) {
-		return ErrorAt(src, len(before)-1, "trailing comma, which JSON does not allow: delete it")
-	}
-	return ErrorAt(src, at, "%v", syntax)
-}
-
-// ReadJSON reads a small file, removes its byte order mark and applies CheckJSON.
-func ReadJSON(path string) ([]byte, error) {
-	src, err := ReadSmall(path)
-	if err != nil {
-		return nil, err
-	}
-	src = TrimBOM(src)
-	if problem := CheckJSON(src); problem != nil {
-		return nil, fmt.Errorf("%s: %w", path, problem)
-	}
-	return src, nil
 }

@@ -92,7 +92,7 @@ func (m *userMap) readIfChanged() (map[string]string, error) {
 	if read != nil && os.SameFile(read, info) && read.ModTime().Equal(info.ModTime()) && read.Size() == info.Size() {
 		return accounts, nil
 	}
-	text, err := inputfile.Read(m.path, maxUserMapBytes)
+	text, err := inputfile.ReadText(m.path, maxUserMapBytes)
 	if err != nil {
 		return nil, fmt.Errorf("oidc.user_map_file: %w", err)
 	}
@@ -107,7 +107,6 @@ func (m *userMap) readIfChanged() (map[string]string, error) {
 
 // parseUserMap reads lines of the form NAME ACCOUNT. Its errors quote no name, because users see them.
 func parseUserMap(text []byte) (map[string]string, error) {
-	text = inputfile.TrimBOM(text)
 	if problem := inputfile.CheckLines(text); problem != nil {
 		return nil, problem
 	}

@@ -72,11 +72,11 @@ func ReadAuthority(cert, key []byte) (*Authority, error) {
 
 // OpenAuthority reads an authority from its files.
 func OpenAuthority(certFile, keyFile string) (*Authority, error) {
-	cert, err := inputfile.ReadSmall(certFile)
+	cert, err := inputfile.ReadSmallText(certFile)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "read the CA certificate: %w", err)
 	}
-	key, err := inputfile.ReadSmall(keyFile)
+	key, err := inputfile.ReadSmallText(keyFile)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "read the CA key: %w", err)
 	}

@@ -67,7 +67,7 @@ func (f Files) writeState(name string, text []byte) error {
 // Editing the file thus discards the list, and an administrator can always withdraw a CA.
 func (f Files) configuredCAs() (text, header []byte, err error) {
 	if f.CA != "" || f.State == "" {
-		if text, err = inputfile.ReadSmall(f.CA); err != nil {
+		if text, err = inputfile.ReadSmallText(f.CA); err != nil {
 			return nil, nil, core.Errorf(core.Invalid, "read the CA certificates: %w", err)
 		}
 	}
@@ -80,7 +80,7 @@ func (f Files) readTrust(cluster string) (*Trust, error) {
 	if err != nil {
 		return nil, err
 	}
-	if learned, err := inputfile.ReadSmall(f.state(learnedFile)); err == nil && bytes.HasPrefix(learned, header) {
+	if learned, err := inputfile.ReadSmallText(f.state(learnedFile)); err == nil && bytes.HasPrefix(learned, header) {
 		text = slices.Concat(text, []byte("\n"), learned)
 	}
 	trust, err := ReadTrust(cluster, text)
@@ -107,7 +107,7 @@ func (f Files) learn(authorities []byte) (changed bool, err error) {
 			learned = append(learned, encodeCertificate(ca.Raw)...)
 		}
 	}
-	before, err := inputfile.ReadSmall(f.state(learnedFile))
+	before, err := inputfile.ReadSmallText(f.state(learnedFile))
 	if bytes.Equal(before, learned) || err != nil && bytes.Equal(learned, header) {
 		return false, nil
 	}
@@ -126,7 +126,7 @@ func (c *Credentials) Learn(authorities []byte) (changed bool, err error) {
 // Install verifies a renewed certificate, stores it atomically, and uses it for new connections. It replaces the
 // configured file if it can, and otherwise writes to the state directory. It returns the path.
 func (c *Credentials) Install(cert []byte) (path string, err error) {
-	key, err := inputfile.ReadSmall(c.files.Key)
+	key, err := inputfile.ReadSmallText(c.files.Key)
 	if err != nil {
 		return "", err
 	}
@@ -173,7 +173,7 @@ func replace(path string, cert []byte) (done bool) {
 	if err != nil || !info.Mode().IsRegular() || info.Mode().Perm()&0o200 == 0 {
 		return false
 	}
-	if old, err := inputfile.ReadSmall(path); err != nil || bytes.Contains(old, []byte("PRIVATE KEY")) {
+	if old, err := inputfile.ReadSmallText(path); err != nil || bytes.Contains(old, []byte("PRIVATE KEY")) {
 		return false
 	}
 	return writeAtomically(path, cert, info) == nil

@@ -39,9 +39,8 @@ func ReadFaults(from io.Reader) ([]Fault, error) {
 		return nil, core.Errorf(core.Invalid, "read the faults: %w", err)
 	}
 	var records []faultRecord
-	text = inputfile.TrimBOM(text)
 	if err := json.Unmarshal(text, &records); err != nil {
-		if problem := inputfile.CheckJSONSyntax(text); problem != nil {
+		if problem := inputfile.CheckJSON(text); problem != nil {
 			err = problem
 		}
 		return nil, core.Errorf(core.Invalid, "expected a JSON array of events with node_id, event_time and event_type: %w", err)

@@ -203,7 +203,7 @@ func TestFaultEndsTheOldestOfItsNodeWithinTheBounds(t *testing.T) {
 		return fmt.Sprintf(`{"node_id": "a", "event_time": %d, "event_type": "fault_%s"}`, days, kind)
 	}
 	read := func(events ...string) ([]Fault, error) {
-		return ReadFaults(strings.NewReader("\ufeff[" + strings.Join(events, ",") + "]"))
+		return ReadFaults(strings.NewReader("[" + strings.Join(events, ",") + "]"))
 	}
 	got, err := read(event("start", 0), event("start", 7), event("end", 14), event("end", maxFaultDays))
 	must(t, err)

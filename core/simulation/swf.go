@@ -81,7 +81,7 @@ func (t *swfFile) read(from io.Reader) error {
 	lines.Split(scanSWFLine)
 	number := 1
 	for ; lines.Scan(); number++ {
-		line := strings.TrimSpace(string(inputfile.TrimBOM(lines.Bytes())))
+		line := strings.TrimSpace(lines.Text())
 		switch {
 		case line == "":
 		case line[0] == ';':

@@ -1,7 +1,6 @@
 package batch
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -121,12 +120,11 @@ func setChoice(to *bool, text, no, yes string) error {
 // setHosts reads a host list, from a file if it is the name of one.
 func (r *Request) setHosts(to *string, text string, inFile bool) error {
 	if inFile {
-		content, err := inputfile.ReadSmall(text)
+		content, err := inputfile.ReadSmallText(text)
 		if err != nil {
 			return err
 		}
-		content = inputfile.TrimBOM(content)
-		if problem := cmp.Or(inputfile.CheckEncoding(content), inputfile.CheckCharacters(content)); problem != nil {
+		if problem := inputfile.CheckCharacters(content); problem != nil {
 			return fmt.Errorf("%s: %w", text, problem)
 		}
 		text = strings.Join(strings.FieldsFunc(string(content), func(c rune) bool { return c == ',' || c <= ' ' }), ",")

@@ -78,19 +78,14 @@ func socketDistribution(level string) wire.SocketDistribution {
 
 // parseFile parses a small text file that a user has written. If that fails, an invisible character is the likely cause.
 func parseFile[T any](path string, parse func(string) (T, error)) (parsed T, err error) {
-	content, err := inputfile.ReadSmall(path)
+	content, err := inputfile.ReadSmallText(path)
 	if err != nil {
 		return parsed, err
 	}
-	content = inputfile.TrimBOM(content)
-	problem := inputfile.CheckEncoding(content)
-	if problem == nil {
-		if parsed, err = parse(string(content)); err == nil {
-			return parsed, nil
-		}
-		problem = inputfile.CheckCharacters(content)
+	if parsed, err = parse(string(content)); err == nil {
+		return parsed, nil
 	}
-	if problem != nil {
+	if problem := inputfile.CheckCharacters(content); problem != nil {
 		err = problem
 	}
 	return parsed, fmt.Errorf("%s: %w", path, err)

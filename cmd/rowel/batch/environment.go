@@ -183,10 +183,10 @@ func readExportFile(name string) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--export-file: %w", err)
 	}
-	if problem := inputfile.CheckEncoding(content); problem != nil {
+	if problem := inputfile.CheckStart(content); problem != nil {
 		return nil, fmt.Errorf("--export-file: %s: %w", name, problem)
 	}
-	return variableMap(strings.Split(string(inputfile.TrimBOM(content)), "\x00")), nil
+	return variableMap(strings.Split(string(content), "\x00")), nil
 }
 
 // setLoginTimeout reads the value of --get-user-env. Both of Slurm's modes, S and L, mean a login shell.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/rowelhq/rowel/core/agent/container/containerenv"
 	"github.com/rowelhq/rowel/core/agent/container/internal/imagestore"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // imageConfig is what an image says about running it.
@@ -55,7 +56,7 @@ func readImageConfig(image *imagestore.Image, root string) (*imageConfig, error)
 			return nil, err
 		}
 	}
-	c.environment, c.fstab, c.workdir = string(texts[0]), string(texts[1]), parseWorkdir(string(texts[2]))
+	c.environment, c.fstab, c.workdir = string(inputfile.Decode(texts[0])), string(texts[1]), parseWorkdir(string(texts[2]))
 	return c, nil
 }
 
@@ -130,7 +131,7 @@ func writeImageFile(root, name string, text []byte) error {
 func (c *imageConfig) variables(job map[string]string) map[string]string {
 	variables := variablesOf(c.env)
 	for line := range strings.Lines(c.environment) {
-		name, value, found := strings.Cut(strings.TrimLeft(strings.TrimRight(line, "\r\n"), " \t\ufeff"), "=")
+		name, value, found := strings.Cut(strings.TrimLeft(strings.TrimRight(line, "\r\n"), " \t"), "=")
 		name = strings.TrimPrefix(name, "export ")
 		if !found || !isVariableName(name) || strings.ContainsRune(value, 0) {
 			continue

@@ -12,7 +12,7 @@ import (
 )
 
 func TestEtcEnvironment(t *testing.T) {
-	c := imageConfig{environment: "\ufeff# A=no\n  A=1\r\nB=\"x y\" \nC=${JOB}:$JOB:${}:${NONE}\nexport D='\"'\n9E=no\nF\nA=2=3\nG=\"a\" b\n"}
+	c := imageConfig{environment: "# A=no\n  A=1\r\nB=\"x y\" \nC=${JOB}:$JOB:${}:${NONE}\nexport D='\"'\n9E=no\nF\nA=2=3\nG=\"a\" b\n"}
 	want := map[string]string{"A": "2=3", "B": "x y", "C": "j:$JOB:${}:", "D": `"`, "G": `"a" b`}
 	if diff := cmp.Diff(want, c.variables(map[string]string{"JOB": "j"})); diff != "" {
 		t.Error(diff)

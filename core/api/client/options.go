@@ -50,7 +50,7 @@ func LoadTLS(cluster string, files TLSFiles) (*tls.Config, error) {
 	if files.CA == "" || (files.Cert == "") != (files.Key == "") {
 		return nil, core.Errorf(core.Invalid, "incomplete TLS files: set CA, and either both Cert and Key or neither")
 	}
-	ca, err := inputfile.ReadSmall(files.CA)
+	ca, err := inputfile.ReadSmallText(files.CA)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "load CA: %w", err)
 	}

@@ -12,7 +12,6 @@ import (
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
 	"github.com/rowelhq/rowel/core/config"
-	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // draft is a configuration file that is edited with its comments.
@@ -23,7 +22,7 @@ func parseDraft(name string, text []byte) (draft, *config.Config, error) {
 	if err != nil {
 		return draft{}, nil, err
 	}
-	source := strings.Replace(string(inputfile.TrimBOM(text)), "# A controller and an agent for this machine alone. ", "# ", 1)
+	source := strings.Replace(string(text), "# A controller and an agent for this machine alone. ", "# ", 1)
 	file, problems := hclwrite.ParseConfig([]byte(strings.TrimSpace(source)+"\n"), name, hcl.InitialPos)
 	if problems.HasErrors() {
 		return draft{}, nil, problems

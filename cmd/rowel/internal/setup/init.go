@@ -43,7 +43,7 @@ type Plan struct {
 func (p *Plan) readImport(warn func(string)) (settings, error) {
 	s, err := readSettings(p.From)
 	path := filepath.Join(p.From, slurmimport.SpecFile)
-	text, unreadable := inputfile.Read(path, 1<<30)
+	text, unreadable := inputfile.ReadText(path, 1<<30)
 	spec, invalid := config.ParseSpec(path, text)
 	_, missing := os.Stat(filepath.Join(p.From, slurmimport.ControllerFile))
 	files, ambiguous := s.byNode()

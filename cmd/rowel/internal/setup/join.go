@@ -20,6 +20,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -163,7 +164,7 @@ func (m *Machine) enrol(ctx context.Context, token func() (string, error)) error
 	if err := cmp.Or(err, invalid); err != nil {
 		return err
 	}
-	text, _ := os.ReadFile(m.Files.CA)
+	text, _ := inputfile.ReadSmallText(m.Files.CA)
 	roots, _ := pki.ReadCertificates(text) // a new machine has none
 	if len(roots) > 0 && !slices.ContainsFunc(roots, func(c *x509.Certificate) bool { return strings.HasPrefix(pki.Fingerprint(c), pin) }) {
 		return core.Errorf(core.Conflict, "the token is not from the CA in %s, so this machine belongs to another cluster: "+

@@ -85,7 +85,7 @@ func (m *Machine) open() (err error) {
 			return err
 		}
 	}
-	text, err := inputfile.ReadSmall(m.configFile())
+	text, err := inputfile.ReadSmallText(m.configFile())
 	if errors.Is(err, os.ErrNotExist) {
 		text, err = []byte("agent { spool_dir = \"/var/lib/rowel-agent\" }\n"), nil
 	}

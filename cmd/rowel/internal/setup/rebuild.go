@@ -16,6 +16,7 @@ import (
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // Rebuild has Init replace a lost cluster by its backup.
@@ -65,7 +66,7 @@ func (m *Machine) unpack(ctx context.Context, p Plan) error {
 		if at < 0 {
 			return core.Errorf(core.Invalid, "%s has no %s", p.Rebuild.Backup, m.configFile())
 		}
-		if saved, err = config.Parse(m.configFile(), files[at].Contents); err != nil {
+		if saved, err = config.Parse(m.configFile(), inputfile.Decode(files[at].Contents)); err != nil {
 			return core.Errorf(core.Invalid, "the configuration in %s is invalid:\n%w", p.Rebuild.Backup, err)
 		}
 	}

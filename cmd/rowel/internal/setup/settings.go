@@ -28,7 +28,7 @@ func readSettings(dir string) (settings, error) {
 	for _, entry := range entries {
 		name := entry.Name()
 		if agent, _ := filepath.Match("agent-*.hcl", name); err == nil && (agent || name == slurmimport.ControllerFile) {
-			all[name], err = inputfile.ReadSmall(filepath.Join(dir, name))
+			all[name], err = inputfile.ReadSmallText(filepath.Join(dir, name))
 			_, invalid := config.Parse(filepath.Join(dir, name), all[name])
 			err = cmp.Or(err, invalid)
 		}
@@ -174,7 +174,7 @@ func (m *Machine) merge(s settings, file, role string) error {
 		merged = from.Bytes()
 	}
 	path := m.etc(mergedName, role+".hcl")
-	text, _ := inputfile.ReadSmall(path) // without it, every present key counts as the administrator's
+	text, _ := inputfile.ReadSmallText(path) // without it, every present key counts as the administrator's
 	if earlier, _, err := parseDraft(path, text); err == nil {
 		m.draft.withdraw(earlier, from)
 	}

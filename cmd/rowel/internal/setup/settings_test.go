@@ -55,7 +55,7 @@ func TestEachRoleGetsItsImportedSettings(t *testing.T) {
 func TestAnAdministratorsSettingsAndCommentsStay(t *testing.T) {
 	for _, text := range []string{
 		"agent { cpus = 2 } # mine",
-		"\ufeff# mine\r\nagent {\r\n\tcpus = 2\r\n}\r\ntls {}\r\n",
+		"# mine\r\nagent {\r\n\tcpus = 2\r\n}\r\ntls {}\r\n",
 		"agent { # mine\n cpus = 2\n}\ntls { /* none */ }\napi {\n}",
 		"agent {\n cpus = 2 // mine\n /* end */ }\ntls { # none\n}",
 	} {

@@ -103,7 +103,7 @@ func (m *Machine) contribute(ctx context.Context, imported settings) (c contribu
 
 // savedDocument returns the shared settings that a rebuild has unpacked, or else those of a new cluster.
 func (m *Machine) savedDocument() (string, error) {
-	text, err := inputfile.Read(m.etc(recovery.SettingsName), core.MaxSharedSettingsBytes)
+	text, err := inputfile.ReadText(m.etc(recovery.SettingsName), core.MaxSharedSettingsBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return firstDocument, nil
 	}
@@ -136,7 +136,7 @@ func (m *Machine) draftPassfile(document string) (string, error) {
 	const key = "accounting.postgres.dsn"
 	public, contents := file.Config.Accounting.Postgres.WithPassfile(m.etc(passfileName))
 	given := shared.For(config.ControllerDaemon, "")
-	present, _ := inputfile.ReadSmall(m.etc(passfileName)) // there is mostly none
+	present, _ := inputfile.Read(m.etc(passfileName), inputfile.MaxSmallBytes) // there is mostly none
 	isTaken := (given.Sets(key) && given.Accounting.Postgres != public) || (len(present) > 0 && string(present) != contents)
 	if contents == "" || isTaken || public.HasSecret() || file.UsesVariables(key) {
 		return "", nil
@@ -203,7 +203,7 @@ func (m *Machine) storeSecrets(document string, secrets map[string][]byte) error
 		relative, _ := filepath.Rel(m.etc(), path) // both are absolute
 		isOwn := slices.Contains([]string{m.configFile(), m.Files.CA, m.Files.Cert, m.Files.Key, m.caKeyFile()}, filepath.Clean(path))
 		if contents, isSent := secrets[path]; isSent && filepath.IsLocal(relative) && !isOwn {
-			present, _ := inputfile.ReadSmall(path) // a new controller has none
+			present, _ := inputfile.Read(path, inputfile.MaxSmallBytes) // a new controller has none
 			m.unread = m.unread || !bytes.Equal(present, contents)
 			if err := m.write(path, contents, 0o600); err != nil {
 				return err

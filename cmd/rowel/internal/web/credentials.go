@@ -105,7 +105,7 @@ func newProvider(c *config.Config) (_ *auth.Provider, err error) {
 		secret, err = readSecret("web.oidc_secret_file", c.Web.OIDCSecretFile)
 	}
 	return &auth.Provider{
-		Issuer: c.OIDC.Issuer, ClientID: c.OIDC.Audience, Secret: strings.TrimSpace(string(secret)),
+		Issuer: c.OIDC.Issuer, ClientID: c.OIDC.Audience, Secret: strings.TrimSpace(string(inputfile.Decode(secret))),
 		Scopes: c.Web.OIDCScopes, Parameters: c.Web.OIDCParameters, NeedsUserInfo: oidc.Config(c.OIDC).NeedsUserInfo,
 	}, err
 }

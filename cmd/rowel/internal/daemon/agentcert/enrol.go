@@ -41,7 +41,7 @@ func (k *Keeper) enrolAtStart(ctx context.Context) error {
 // that a replaced token needs no restart.
 func (k *Keeper) readToken() (string, *pki.Trust, error) {
 	settings := k.config.TLS
-	text, err := inputfile.ReadSmall(settings.JoinTokenFile)
+	text, err := inputfile.ReadSmallText(settings.JoinTokenFile)
 	if err != nil {
 		return "", nil, core.Errorf(core.Invalid, "tls.join_token_file: %w", err)
 	}
@@ -54,7 +54,7 @@ func (k *Keeper) readToken() (string, *pki.Trust, error) {
 		return token, trust, nil
 	}
 	trust.Pin = "" // the configured CAs decide
-	if text, err = inputfile.ReadSmall(settings.CA); err == nil {
+	if text, err = inputfile.ReadSmallText(settings.CA); err == nil {
 		trust.Roots, err = pki.ReadCertificates(text)
 	}
 	if err != nil {

@@ -23,7 +23,7 @@ func UseEnrolledName(c *config.Config) {
 	if !choosesName(c) {
 		return
 	}
-	text, _ := inputfile.ReadSmall(pki.EnrolledFiles("", c.AgentTLSState()).Cert) // it may not have enrolled yet
+	text, _ := inputfile.ReadSmallText(pki.EnrolledFiles("", c.AgentTLSState()).Cert) // it may not have enrolled yet
 	certs, _ := pki.ReadCertificates(text)
 	if len(certs) == 0 {
 		return

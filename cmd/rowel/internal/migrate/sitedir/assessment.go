@@ -69,11 +69,11 @@ type Outage struct {
 // ReadAssessment reads the one in a directory.
 func ReadAssessment(dir string) (*Assessment, error) {
 	path, a := filepath.Join(dir, AssessmentFile), &Assessment{}
-	text, err := inputfile.Read(path, 4*maxFileBytes)
+	text, err := inputfile.ReadText(path, 4*maxFileBytes)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, `read the trace: %s is no directory of "rowel assess": %w`, dir, command.TrimPathError(err))
 	}
-	switch err := json.Unmarshal(inputfile.TrimBOM(text), a); {
+	switch err := json.Unmarshal(text, a); {
 	case err != nil:
 		return nil, core.Errorf(core.Invalid, `%s: %w; run "rowel assess" again`, path, err)
 	case a.Version != AssessmentVersion:

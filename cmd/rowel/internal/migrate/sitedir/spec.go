@@ -40,7 +40,7 @@ func ReadSpec(path string, warnings io.Writer) (*Cluster, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		path = filepath.Join(path, slurmimport.SpecFile)
 	}
-	text, err := inputfile.Read(path, maxFileBytes)
+	text, err := inputfile.ReadText(path, maxFileBytes)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "read the specification: %w", command.TrimPathError(err))
 	}
@@ -55,6 +55,9 @@ func ReadSpec(path string, warnings io.Writer) (*Cluster, error) {
 		name := entry.Name()
 		if isAgent, _ := filepath.Match("agent-*.hcl", name); isAgent || strings.HasSuffix(name, feedSuffix) {
 			contents, unread := inputfile.Read(filepath.Join(filepath.Dir(path), name), maxFileBytes)
+			if isAgent { // a feed stays bytes
+				contents = inputfile.Decode(contents)
+			}
 			files, err = append(files, slurmimport.File{Name: name, Contents: contents}), errors.Join(err, unread)
 		}
 	}

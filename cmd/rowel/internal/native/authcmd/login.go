@@ -92,7 +92,7 @@ func readCredentials(c *cli.Context, l *remote.Login) (err error) {
 				"certificate, or only --ca for an ID token")
 		}
 	}
-	ca, err := inputfile.ReadSmall(c.String("ca"))
+	ca, err := inputfile.ReadSmallText(c.String("ca"))
 	if err != nil {
 		return core.Errorf(core.Invalid, "%w", err)
 	}

@@ -180,9 +180,6 @@ func ReadPluginConfig(path string) (string, error) {
 	}
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, text); err != nil {
-		if problem := inputfile.CheckJSONSyntax(text); problem != nil {
-			err = problem
-		}
 		return "", core.Errorf(core.Invalid, "%s is not JSON: %w", path, err)
 	}
 	return compact.String(), nil

@@ -131,7 +131,7 @@ func openTrial(c *cli.Context) (module []byte, setup trial.Config, err error) {
 	}
 	withFiles, err := addFiles(c, string(setup.Config))
 	if err != nil {
-		return nil, setup, withConfigLine(c, setup.Config, err)
+		return nil, setup, err
 	}
 	setup.Config = []byte(withFiles)
 	if setup.Feeds, err = ReadFeedFlag(c); err != nil {
@@ -142,14 +142,6 @@ func openTrial(c *cli.Context) (module []byte, setup trial.Config, err error) {
 	}
 	setup.Host, err = OpenHost(c.Context, "", authorLog(c.App.ErrWriter))
 	return module, setup, err
-}
-
-// withConfigLine adds to an error the position of a syntax error in the file of --config, if it has one.
-func withConfigLine(c *cli.Context, config []byte, err error) error {
-	if problem := inputfile.CheckJSONSyntax(config); problem != nil {
-		return fmt.Errorf("%w\n%s is not JSON: %w", err, c.String("config"), problem)
-	}
-	return err
 }
 
 func pluginCheck(c *cli.Context) error {
@@ -163,7 +155,7 @@ func pluginCheck(c *cli.Context) error {
 	setup.ExtraGrants = c.StringSlice("extra-grant")
 	report, err := trial.Check(c.Context, c.Args().First(), module, setup)
 	if err != nil {
-		return withConfigLine(c, setup.Config, err)
+		return err
 	}
 	err = command.Printf(c, toPluginCheckOutput(report), "%s", trialText(report))
 	for _, w := range report.Warnings {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -56,7 +55,7 @@ func readOwnInput(c *cli.Context, setup *trial.Config) (err error) {
 }
 
 func readFacts(path string) (*abi.CheckRequest, error) {
-	text, err := inputfile.Read(path, maxOwnInput)
+	text, err := inputfile.ReadText(path, maxOwnInput)
 	if err != nil {
 		return nil, err
 	}
@@ -65,12 +64,16 @@ func readFacts(path string) (*abi.CheckRequest, error) {
 }
 
 func readSubmission(path string, site batch.Site) (*abi.AdmissionRequest, error) {
-	text, err := inputfile.Read(path, maxOwnInput)
+	file, err := inputfile.Read(path, maxOwnInput)
 	if err != nil {
 		return nil, err
 	}
-	if bytes.HasPrefix(inputfile.TrimBOM(text), []byte("#!")) {
-		return scriptRequest(filepath.Base(path), text, site)
+	text := inputfile.Decode(file)
+	if bytes.HasPrefix(text, []byte("#!")) {
+		if problem := inputfile.CheckStart(file); problem != nil { // as sbatch would
+			return nil, problem
+		}
+		return scriptRequest(filepath.Base(path), file, site)
 	}
 	request, err := scriptRequest("job", []byte("#!/bin/sh\n"), nil) // defaults for the fields that the file omits
 	if err != nil {
@@ -90,7 +93,7 @@ func readSubmission(path string, site batch.Site) (*abi.AdmissionRequest, error)
 // jobKeys returns the job fields that a valid JSON request or job names.
 func jobKeys(text []byte) []string {
 	var fields map[string]json.RawMessage
-	_ = json.Unmarshal(inputfile.TrimBOM(text), &fields)
+	_ = json.Unmarshal(text, &fields)
 	if job := fields["job"]; job != nil {
 		return jobKeys(job)
 	}
@@ -120,16 +123,11 @@ func scriptRequest(name string, script []byte, site batch.Site) (*abi.AdmissionR
 
 // decodeRequest decodes a JSON object into whole if it has one of wholeKeys, and otherwise into part.
 func decodeRequest(text []byte, whole, part any, wholeKeys ...string) error {
-	text = inputfile.TrimBOM(text)
 	if err := inputfile.CheckJSON(text); err != nil {
 		return err
 	}
 	var fields map[string]json.RawMessage
-	err := json.Unmarshal(text, &fields)
-	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return inputfile.ErrorAt(text, max(int(syntax.Offset)-1, 0), "%v", syntax)
-	}
-	if fields == nil {
+	if json.Unmarshal(text, &fields) != nil || fields == nil {
 		return fmt.Errorf("%.20q is not a JSON object", text)
 	}
 	for _, key := range wholeKeys {

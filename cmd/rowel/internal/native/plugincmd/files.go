@@ -94,16 +94,16 @@ func (s *fileSet) addPath(path string) error {
 }
 
 func (s *fileSet) addFile(path string) error {
-	content, err := inputfile.ReadSmall(path)
+	content, err := inputfile.ReadSmallText(path)
 	switch {
 	case err != nil:
 		return err
 	case bytes.IndexByte(content, 0) >= 0:
-		return fmt.Errorf("%s: binary or UTF-16 file: save it as UTF-8 text", path)
+		return fmt.Errorf("%s: binary file: save it as UTF-8 text", path)
 	case !utf8.Valid(content):
 		s.warn(path + " is not valid UTF-8: the invalid bytes become U+FFFD")
 	}
-	s.text[path] = string(inputfile.TrimBOM(content))
+	s.text[path] = string(content)
 	s.size += len(path) + len(content)
 	return nil
 }

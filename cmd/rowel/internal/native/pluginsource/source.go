@@ -80,7 +80,7 @@ func readFile(path string) (Artifact, error) {
 // ReadSignature reads the signature at path, or by default MODULE.minisig. It returns "" if the default file does not
 // exist.
 func ReadSignature(path, module string) (string, error) {
-	text, err := inputfile.ReadSmall(cmp.Or(path, module+signatureSuffix))
+	text, err := inputfile.ReadSmallText(cmp.Or(path, module+signatureSuffix))
 	if path == "" && errors.Is(err, os.ErrNotExist) {
 		return "", nil
 	}

@@ -306,7 +306,7 @@ func readScript(from io.Reader, name string) ([]byte, error) {
 		return nil,
 			core.Errorf(core.Invalid, "%s: the script is larger than %d MiB: keep data in separate files", name, maxScriptBytes>>20)
 	}
-	if problem := cmp.Or(inputfile.CheckEncoding(script), inputfile.CheckCharacter(script, 0)); problem != nil {
+	if problem := inputfile.CheckStart(script); problem != nil {
 		return nil, core.Errorf(core.Invalid, "%s: %w", name, problem)
 	}
 	return script, nil

@@ -68,17 +68,14 @@ func ReadFiles(path string) (map[string]string, error) {
 			continue
 		}
 		file := filepath.Join(filepath.Dir(path), names[0])
-		content, err := inputfile.ReadSmall(file)
+		content, err := inputfile.ReadSmallText(file)
 		switch {
 		case len(files) > 0 && errors.Is(err, fs.ErrNotExist): // built in, or an error with a line if it is needed
 			continue
 		case err != nil:
 			return nil, core.Errorf(core.Invalid, "read the script: %w", err)
 		}
-		if problem := inputfile.CheckEncoding(content); problem != nil {
-			return nil, core.Errorf(core.Invalid, "%s: %w", file, problem)
-		}
-		text := string(inputfile.TrimBOM(content))
+		text := string(content)
 		files[names[0]] = text
 		for _, match := range requires.FindAllStringSubmatch(text, -1) {
 			names = append(names, strings.ReplaceAll(match[1], ".", "/")+suffix)

@@ -144,9 +144,9 @@ func readSpec(c *cli.Context) (src []byte, complete func(current *core.ClusterSp
 	}
 	path := inputName(c)
 	if c.Args().First() == "-" {
-		src, err = io.ReadAll(inputfile.Limit(c.App.Reader, path, maxSpecFileBytes))
+		src, err = io.ReadAll(inputfile.Text(inputfile.Limit(c.App.Reader, path, maxSpecFileBytes)))
 	} else {
-		src, err = inputfile.Read(path, maxSpecFileBytes)
+		src, err = inputfile.ReadText(path, maxSpecFileBytes)
 	}
 	if err != nil {
 		return nil, nil, core.Errorf(core.Invalid, "read the specification: %w", command.TrimPathError(err))

@@ -13,7 +13,7 @@ const (
 func TestReadPodsAsSpreadsheetsSaveThem(t *testing.T) {
 	const plain = podHeader + "1500,64,1,250,\n"
 	for _, text := range []string{
-		plain, "\ufeff" + plain, "Pods\n\n" + plain + ",,,,\n" + podHeader, strings.ToUpper(plain),
+		plain, "Pods\n\n" + plain + ",,,,\n" + podHeader, strings.ToUpper(plain),
 		strings.NewReplacer(",", ";", "\n", "\r\n", "250", "250.0").Replace(plain),
 	} {
 		trace, warnings, err := ReadPods(strings.NewReader(text), false)

@@ -28,7 +28,7 @@ func Recognize(start []byte) bool {
 
 // findHeader returns the number of lines above the header, and its separator or 0.
 func findHeader(start []byte) (above int, separator rune) {
-	for line := range bytes.Lines(inputfile.TrimBOM(start[:min(len(start), headerBytes)])) {
+	for line := range bytes.Lines(start[:min(len(start), headerBytes)]) {
 		for _, separator := range ",;\t|" {
 			cells := strings.Split(string(line), string(separator))
 			if slices.ContainsFunc(cells, func(cell string) bool { return columnName(cell) == cpuColumn }) {
@@ -41,7 +41,7 @@ func findHeader(start []byte) (above int, separator rune) {
 }
 
 func columnName(cell string) string {
-	return strings.ReplaceAll(strings.ToLower(strings.TrimSpace(strings.Trim(cell, "\ufeff\" \r\n"))), " ", "_")
+	return strings.ReplaceAll(strings.ToLower(strings.TrimSpace(strings.Trim(cell, "\" \r\n"))), " ", "_")
 }
 
 // row is one record. It keeps the first error of its cells.

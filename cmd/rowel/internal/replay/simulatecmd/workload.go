@@ -168,7 +168,7 @@ const (
 	maxTraceNodes = 1 << 20
 )
 
-// readInput passes a file to read, uncompressed if it is gzip. kind names the file if it cannot be opened.
+// readInput passes the text of a file to read, uncompressed if it is gzip. kind names the file if it cannot be opened.
 func readInput(kind, path string, read func(*bufio.Reader) error) error {
 	file, err := os.Open(path)
 	if err != nil {
@@ -180,7 +180,7 @@ func readInput(kind, path string, read func(*bufio.Reader) error) error {
 		plain, err = gzip.NewReader(plain)
 	}
 	if err == nil {
-		err = read(bufio.NewReaderSize(inputfile.Limit(plain, "uncompressed", maxTraceBytes), 64<<10))
+		err = read(bufio.NewReaderSize(inputfile.Text(inputfile.Limit(plain, "uncompressed", maxTraceBytes)), 64<<10))
 	}
 	if err != nil {
 		return core.Errorf(core.Invalid, "%s: %w", path, err)

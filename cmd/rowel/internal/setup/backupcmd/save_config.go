@@ -27,7 +27,7 @@ type savedConfig struct {
 // localConfig returns this machine's config.hcl, or nil if the caller cannot read one.
 func localConfig(dir string) (own *config.Config, isValid bool) {
 	path := filepath.Join(dir, recovery.ConfigName)
-	text, err := inputfile.ReadSmall(path)
+	text, err := inputfile.ReadSmallText(path)
 	if err != nil {
 		return nil, false
 	}

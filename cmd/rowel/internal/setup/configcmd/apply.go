@@ -81,14 +81,14 @@ func readDocument(c *cli.Context, path string) (string, error) {
 	var contents []byte
 	var err error
 	if path == "-" {
-		contents, err = io.ReadAll(io.LimitReader(c.App.Reader, core.MaxSharedSettingsBytes+1))
+		contents, err = io.ReadAll(io.LimitReader(inputfile.Text(c.App.Reader), core.MaxSharedSettingsBytes+1))
 	} else {
-		contents, err = inputfile.Read(path, core.MaxSharedSettingsBytes)
+		contents, err = inputfile.ReadText(path, core.MaxSharedSettingsBytes)
 	}
 	if err != nil {
 		return "", err
 	}
-	text := string(inputfile.TrimBOM(contents))
+	text := string(contents)
 	if err := sharedconf.CheckSyntax(path, text); err != nil {
 		return "", err
 	}

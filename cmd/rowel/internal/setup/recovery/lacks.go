@@ -10,6 +10,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/sharedconf"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
+	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 // namedFile is one that a controller's settings name.
@@ -59,19 +60,20 @@ func Settings(dir string, files []File) (*config.Config, error) {
 	if !has(files, ConfigName) {
 		return nil, core.Errorf(core.Invalid, "it has no %s", path)
 	}
-	own, err := config.Parse(path, contentsOf(files, ConfigName))
+	own, err := config.Parse(path, textOf(files, ConfigName))
 	if err != nil || !own.SharedSettings || !has(files, SettingsName) {
 		return own, err
 	}
-	shared, err := config.ParseShared(sharedconf.SourceName, contentsOf(files, SettingsName))
+	shared, err := config.ParseShared(sharedconf.SourceName, textOf(files, SettingsName))
 	if err != nil {
 		return own, err
 	}
 	return own.WithShared(shared, config.ControllerDaemon)
 }
 
-func contentsOf(files []File, relative string) []byte {
-	return files[slices.IndexFunc(files, func(file File) bool { return file.Path == relative })].Contents
+func textOf(files []File, relative string) []byte {
+	at := slices.IndexFunc(files, func(file File) bool { return file.Path == relative })
+	return inputfile.Decode(files[at].Contents)
 }
 
 // namedFiles returns the absolute paths in the settings and the drop-ins among some files, the required ones first.

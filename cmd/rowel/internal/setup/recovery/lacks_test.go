@@ -303,7 +303,7 @@ func TestLinkIsFollowedOnlyToTheDirectoryOfAConfiguredFile(t *testing.T) {
 	must(t, os.Symlink(m.path("srv/hooks"), m.path("etc/rowel/hooks")), os.Symlink(m.path("srv/plain"), m.path("etc/rowel/plain")))
 	files := m.collect(`mail { program = "ROOT/etc/rowel/hooks/mail" }
 		command "a" { argv = ["ROOT/etc/rowel/plain/a"] }`)
-	if !has(files, "hooks/mail") || string(contentsOf(files, "plain")) != "text" {
+	if !has(files, "hooks/mail") || string(textOf(files, "plain")) != "text" {
 		t.Errorf("saved: %v", files)
 	}
 	if skipped := SkippedLinks(m.path("etc/rowel"), files); len(skipped) > 0 {

@@ -61,7 +61,7 @@ type File struct {
 
 // Seal returns files and directories in one encrypted archive.
 func Seal(files []File, publicKeyFile string) ([]byte, error) {
-	text, err := inputfile.ReadSmall(publicKeyFile)
+	text, err := inputfile.ReadSmallText(publicKeyFile)
 	if err != nil {
 		return nil, err
 	}
@@ -111,6 +111,15 @@ func writeFiles(archive *tar.Writer, files []File, kind byte) error {
 	return archive.Close()
 }
 
+// parseIdentities reads an identity file of age. It allows the spaces that copying adds around a line.
+func parseIdentities(text string) ([]age.Identity, error) {
+	var trimmed strings.Builder
+	for line := range strings.Lines(text) {
+		fmt.Fprintln(&trimmed, strings.TrimSpace(line))
+	}
+	return age.ParseIdentities(strings.NewReader(trimmed.String()))
+}
+
 // Unseal returns the directories in a backup, parents first, and then its files. One of 0.6.0 has only files.
 // It asks for the secret key only if there are any.
 func Unseal(backup string, secret func() (string, error)) ([]File, error) {
@@ -130,11 +139,11 @@ func Unseal(backup string, secret func() (string, error)) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
-	identity, err := age.ParseX25519Identity(strings.TrimSpace(text))
+	identities, err := parseIdentities(text)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, `invalid recovery key: give the line AGE-SECRET-KEY-… that "rowel init" printed`)
 	}
-	plain, err := age.Decrypt(sealed, identity)
+	plain, err := age.Decrypt(sealed, identities...)
 	if errors.As(err, new(*age.NoIdentityMatchError)) {
 		return nil, core.Errorf(core.Denied, "wrong recovery key: %s was saved for another one", backup)
 	}

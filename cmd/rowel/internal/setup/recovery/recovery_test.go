@@ -46,7 +46,7 @@ func TestOnlyTheRecoveryKeyOpensTheConfiguration(t *testing.T) {
 		return Unseal(backup, func() (string, error) { return key, nil })
 	}
 	backup := backupWith(t, EntryName, sealed)
-	files, err := open(backup, " "+secret+"\r")
+	files, err := open(backup, "\r\n# created: 2027-01-10\r\n"+other+"\r\n# public key: "+public+"\r\n "+secret+" \r")
 	got := ""
 	for _, f := range files {
 		got += fmt.Sprintf("%s %o %.4s; ", f.Path, f.Mode.Perm(), f.Contents)

@@ -40,7 +40,7 @@ func Try(dir string, files []File, now time.Time) (*config.Config, error) {
 	if !has(files, certificate) || !has(files, key) { // the site keeps them elsewhere
 		return c, nil
 	}
-	return c, checkAuthority(contentsOf(files, certificate), contentsOf(files, key), now)
+	return c, checkAuthority(textOf(files, certificate), textOf(files, key), now)
 }
 
 // checkAuthority looks for the key's certificate among the trusted ones, of which there are two while a CA is replaced.

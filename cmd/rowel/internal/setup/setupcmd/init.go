@@ -167,7 +167,7 @@ func rebuildOf(c *cli.Context) *setup.Rebuild {
 	backup := c.String("restore")
 	return &setup.Rebuild{
 		Backup: backup,
-		Key:    func() (string, error) { return authcmd.ReadSecret(c, "Recovery key") },
+		Key:    func() (string, error) { return authcmd.ReadSecretFile(c, "Recovery key") },
 		Restore: func(address string) error {
 			defer func(stdout io.Writer) { c.App.Writer = stdout }(c.App.Writer)
 			if c.Bool("json") {

@@ -229,10 +229,10 @@ certificates automatically.`,
 }
 
 func readCA(dir string) (*pki.Authority, error) {
-	cert, err := inputfile.ReadSmall(filepath.Join(dir, caFile))
+	cert, err := inputfile.ReadSmallText(filepath.Join(dir, caFile))
 	if err == nil {
 		var key []byte
-		if key, err = inputfile.ReadSmall(filepath.Join(dir, caKeyFile)); err == nil {
+		if key, err = inputfile.ReadSmallText(filepath.Join(dir, caKeyFile)); err == nil {
 			return pki.ReadAuthority(cert, key)
 		}
 	}

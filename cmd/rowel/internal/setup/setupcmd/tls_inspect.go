@@ -67,7 +67,7 @@ func tlsInspectCommand(now command.Clock) *cli.Command {
 }
 
 func readCertificates(file string) ([]*x509.Certificate, error) {
-	text, err := inputfile.ReadSmall(file)
+	text, err := inputfile.ReadSmallText(file)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "%w", err)
 	}

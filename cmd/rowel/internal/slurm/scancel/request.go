@@ -46,7 +46,7 @@ func parseRequest(c *cli.Context) (r *request, err error) {
 		return nil, command.UsageErrorf("scancel: Invalid job id: %w", err)
 	}
 	if list := c.String("nodelist"); strings.Contains(list, "/") {
-		content, err := inputfile.Read(list, inputfile.MaxHostFileBytes)
+		content, err := inputfile.ReadText(list, inputfile.MaxHostFileBytes)
 		if err != nil {
 			return nil, command.AsInvalid(err)
 		}

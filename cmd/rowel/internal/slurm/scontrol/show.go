@@ -67,7 +67,7 @@ const maxListedHosts = 1 << 22
 func hosts(args []string) (names []string, _ error) {
 	list := cmp.Or(join(args), os.Getenv("SLURM_JOB_NODELIST"), os.Getenv("SLURM_NODELIST"))
 	if strings.HasPrefix(list, "/") {
-		content, err := inputfile.Read(list, inputfile.MaxHostFileBytes)
+		content, err := inputfile.ReadText(list, inputfile.MaxHostFileBytes)
 		if err != nil {
 			return nil, command.AsInvalid(err)
 		}

@@ -37,7 +37,7 @@ func parse(text string, site batch.Site) (entries []entry, err error) {
 	variables := map[string]string{}
 	room := maxCommandBytes
 	var e entry
-	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+	for i, line := range strings.Split(text, "\n") {
 		line = strings.TrimSpace(line)
 		switch variable, parts := assignment.FindStringSubmatch(line), timed.FindStringSubmatch(line); {
 		case strings.HasPrefix(line, "#SCRON"):

@@ -22,7 +22,7 @@ A='$AB'
 
 func TestParse(t *testing.T) {
 	want := []string{"3-6|0 0 * * *|echo one two x ${A} 'one' $HOME 50%|2", "8-8|1 2 3 4 5|B=1 echo  $AB|0"}
-	for _, text := range []string{sample, "\ufeff" + strings.ReplaceAll(sample, "\n", "\r\n")} {
+	for _, text := range []string{sample, strings.ReplaceAll(sample, "\n", "\r\n")} {
 		entries, err := parse(text, nil)
 		var got []string
 		for _, e := range entries {

@@ -80,9 +80,9 @@ func run(c *cli.Context, to *client.Client) error {
 	case edits || c.NArg() == 0 && term.IsTerminal(0):
 		return t.edit(c)
 	case c.NArg() == 0 || c.Args().First() == "-":
-		text, err = io.ReadAll(inputfile.Limit(c.App.Reader, "standard input", maxBytes))
+		text, err = io.ReadAll(inputfile.Text(inputfile.Limit(c.App.Reader, "standard input", maxBytes)))
 	default:
-		text, err = inputfile.Read(c.Args().First(), maxBytes)
+		text, err = inputfile.ReadText(c.Args().First(), maxBytes)
 	}
 	if err != nil || len(text) == 0 && !removes {
 		return command.AsInvalid(cmp.Or(err, fmt.Errorf("empty input: give a table, or remove yours with -r")))
@@ -114,7 +114,7 @@ func (t Table) edit(c *cli.Context) error {
 		if err := editor.Run(); err != nil {
 			return fmt.Errorf("run the editor: %v; check VISUAL and EDITOR. Your text is in %s", err, path)
 		}
-		text, err := inputfile.Read(path, maxBytes)
+		text, err := inputfile.ReadText(path, maxBytes)
 		if err == nil && string(text) == cmp.Or(before, example) {
 			fmt.Fprintln(c.App.ErrWriter, "scrontab: No modification made")
 		} else if err == nil {

@@ -82,8 +82,9 @@ func (t Table) Read(ctx context.Context) (string, error) {
 	if table == nil {
 		return "", err
 	}
-	lines := strings.Split(string(table.Text), "\n")
-	entries, _ := parse(string(table.Text), t.site(ctx)) // a table that has become invalid must stay editable
+	text := string(inputfile.Decode(table.Text)) // 0.7.0 stored a file with its byte order mark
+	lines := strings.Split(text, "\n")
+	entries, _ := parse(text, t.site(ctx)) // a table that has become invalid must stay editable
 	for _, e := range entries {
 		enabled := slices.ContainsFunc(table.Entries, func(stored core.TableEntry) bool {
 			return int(stored.Line) == e.last && !stored.Disabled

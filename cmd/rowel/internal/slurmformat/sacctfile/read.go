@@ -32,7 +32,7 @@ const (
 // Recognize reports whether the start of a file looks like the output of sacct, parsable or not, or like another table
 // with titles, of which Read can name what it lacks.
 func Recognize(start []byte) bool {
-	for line := range bytes.Lines(inputfile.TrimBOM(start)) {
+	for line := range bytes.Lines(start) {
 		line = bytes.TrimSpace(line)
 		if bytes.HasPrefix(line, []byte(";")) {
 			continue
@@ -48,7 +48,7 @@ func Recognize(start []byte) bool {
 // HasPartitions reports whether the start of an export has a header with the column Partition.
 func HasPartitions(start []byte) bool {
 	t := table{zone: time.UTC}
-	for line := range bytes.Lines(inputfile.TrimBOM(start)) {
+	for line := range bytes.Lines(start) {
 		if err := t.findHeader(strings.TrimRight(string(line), "\r\n")); err != nil || t.columns != nil {
 			break
 		}
@@ -106,7 +106,7 @@ func (r *reader) readLines(from io.Reader) (err error) {
 	next := func() (line string, found bool) {
 		number++
 		found = lines.Scan()
-		return string(inputfile.TrimBOM(lines.Bytes())), found
+		return lines.Text(), found
 	}
 	for line, found := next(); found && err == nil; {
 		if row == "" {

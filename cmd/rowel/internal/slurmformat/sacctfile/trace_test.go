@@ -39,11 +39,11 @@ func TestReadsSlurmsOutput(t *testing.T) {
 		User: "root", Account: "root",
 	}, element, element, element}}
 	for name, text := range map[string]string{
-		"-p":           string(text),
-		"-P":           strings.ReplaceAll(string(text), "|\n", "\n"),
-		"CRLF and BOM": "\ufeff" + strings.ReplaceAll(string(text), "\n", "\r\n"),
-		"lower case":   strings.ToLower(string(text)),
-		"title":        "$ sacct -p | tee jobs\n\n" + string(text),
+		"-p":         string(text),
+		"-P":         strings.ReplaceAll(string(text), "|\n", "\n"),
+		"CRLF":       strings.ReplaceAll(string(text), "\n", "\r\n"),
+		"lower case": strings.ToLower(string(text)),
+		"title":      "$ sacct -p | tee jobs\n\n" + string(text),
 	} {
 		if diff := cmp.Diff(want, read(t, text)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
@@ -115,7 +115,7 @@ func TestErrorsNameTheLineAndTheCause(t *testing.T) {
 		header + "1|9|60|NaN":               `line 2: invalid NCPUS "NaN"`,
 		header + "1|9|60|1\n2|9\n3|9|60|1":  "line 3: the row has 2 columns, and the header 4",
 		header + "1|9|60|1|2":               "line 2: the row has 5 columns",
-		"\xff\xfeJ\x00":                     "UTF-16",
+		"J\x00o\x00":                        "NUL byte",
 		"JobName|User|Comment|" + header + "a|b|c|d|1|9|60|1": "line 2: ambiguous row",
 	} {
 		if _, err := Read(strings.NewReader(text), Site{}); err == nil || !strings.Contains(err.Error(), want) {

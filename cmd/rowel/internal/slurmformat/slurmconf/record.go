@@ -39,16 +39,16 @@ func (s *Setting) Name() string { return strings.ToLower(s.Key) }
 // Record is the settings of one line and its continuation lines. It is never empty.
 type Record []*Setting
 
-// ReadText returns the text of a file without its byte order mark.
+// ReadText returns the text of a file, whose lines end in LF or CRLF.
 func ReadText(path string) (string, error) {
-	src, err := inputfile.Read(path, maxFileBytes)
+	src, err := inputfile.ReadText(path, maxFileBytes)
 	if err != nil {
 		return "", err
 	}
 	if problem := inputfile.CheckLines(src); problem != nil {
 		return "", Position{path, problem.Line}.Errorf("%s", problem.Text)
 	}
-	return string(inputfile.TrimBOM(src)), nil
+	return string(src), nil
 }
 
 // RefusePipe returns an error for a named pipe, whose reader would wait for a writer without end.

@@ -95,7 +95,7 @@ func (f Form) build(user client.Identity, now time.Time) (*Job, error) {
 // requests applies to each component its #SBATCH lines and its options, as sbatch does. The notes name the lines that
 // the options override.
 func (f Form) requests(now time.Time) (requests batch.Components, notes []string, _ error) {
-	if problem := inputfile.CheckEncoding([]byte(f.Script)); problem != nil {
+	if problem := inputfile.CheckStart([]byte(f.Script)); problem != nil {
 		return nil, nil, fmt.Errorf("script: %w", problem)
 	}
 	directives, err := f.Site.ComponentDirectives([]byte(f.Script))

@@ -71,7 +71,7 @@ func enrootCredentials(ctx context.Context, r reference) (none authn.AuthConfig,
 		return none, err
 	}
 	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, 1<<20))
+	text, err := io.ReadAll(inputfile.Text(io.LimitReader(file, 1<<20)))
 	if err != nil {
 		return none, err
 	}
@@ -104,7 +104,7 @@ type netrcEntry struct {
 // parseNetrc skips what it does not understand, and the default entry: no password goes to an unnamed registry.
 func parseNetrc(text string) (entries []netrcEntry) {
 	current, keyword := &netrcEntry{}, ""
-	for n, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+	for n, line := range strings.Split(text, "\n") {
 		for line = strings.TrimSpace(line); line != "" && (keyword != "" || line[0] != '#'); {
 			word, rest := netrcWord(line)
 			switch keyword {

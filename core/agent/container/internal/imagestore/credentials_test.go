@@ -46,7 +46,7 @@ func TestCredentials(t *testing.T) {
 		"user":            {file: netrc, text: "machine HOST login a password b\nmachine HOST login $oauthtoken password s3cret", user: "$oauthtoken@"},
 		"unknown user":    {file: netrc, text: "machine HOST login $oauthtoken password s3cret", user: "ann@", fails: `no credentials of the user "ann"`},
 		"default":         {file: netrc, text: "machine HOST\ndefault login $oauthtoken password s3cret", fails: "access denied"},
-		"UTF-16":          {file: netrc, text: "\xff\xfem\x00", fails: "save it as UTF-8"},
+		"NUL bytes":       {file: netrc, text: "m\x00a\x00", fails: "NUL byte"},
 		"unset variable":  {file: netrc, text: "\nmachine HOST login $oauthtoken password $UNSET", fails: "password on line 2"},
 		"echoed password": {file: netrc, text: "machine HOST login ann password s3cret", fails: "wrong: *** Basic ***"},
 		"broken helper":   {file: docker, text: `{"credsStore":"bad"}`, fails: "credential helper failed"},

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/internal/retry"
 )
@@ -46,7 +47,7 @@ func newConnections(caFiles []string) (*http.Transport, error) {
 		if err != nil {
 			return nil, fmt.Errorf("containers.ca_files: %w; every user must be able to read it", err)
 		}
-		if !config.RootCAs.AppendCertsFromPEM(text) {
+		if !config.RootCAs.AppendCertsFromPEM(inputfile.Decode(text)) {
 			return nil, fmt.Errorf("containers.ca_files: %s has no PEM certificate", path)
 		}
 	}
