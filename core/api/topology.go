@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/internal/topology"
 	"github.com/rowelhq/rowel/core/wire"
 	part "github.com/rowelhq/rowel/sdk/parts/topology"
@@ -65,7 +66,7 @@ func (s *Server) followTopologyFeed(ctx context.Context, put core.PutFeed, conte
 	if put.Name != part.Feed {
 		return nil
 	}
-	next, err := topology.Parse(string(content))
+	next, err := topology.Parse(string(inputfile.Decode(content)))
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 	part "github.com/rowelhq/rowel/sdk/parts/topology"
 )
 
@@ -33,6 +34,8 @@ func (s *Set) pluginFeeds(stored map[string]*core.Feed, spec *core.ClusterSpec) 
 		switch {
 		case t.feed != "" && t.moved:
 			put(t.feed, Conf(t.Network))
+		case t.feed != "":
+			put(t.feed, inputfile.Decode(stored[t.feed].Content))
 		case isSpecified && t.definition == spec.TopologyOf("") && !t.IsFlat():
 			put(part.Feed, Conf(t.Network))
 		case isSpecified && !t.definition.Default && t.definition.Name != "":

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 	part "github.com/rowelhq/rowel/sdk/parts/topology"
 )
 
@@ -78,7 +79,7 @@ func (s retiredSettings) topology(view View) *core.Topology {
 	text := *cmp.Or(s.Conf, new(""))
 	for feed := range view.Feeds() {
 		if s.Feed != nil && feed.Name == *s.Feed && feed.Name != part.Feed {
-			text = string(feed.Content)
+			text = string(inputfile.Decode(feed.Content))
 		}
 	}
 	t, err := Parse(text)

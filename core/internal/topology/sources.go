@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/inputfile"
 	part "github.com/rowelhq/rowel/sdk/parts/topology"
 )
 
@@ -84,7 +85,7 @@ func (r *resolver) fromFeed(defined *core.Topology) (_ source, valid bool) {
 		if r.stored[name] == nil {
 			return source{}
 		}
-		t, err := Parse(string(r.stored[name].Content))
+		t, err := Parse(string(inputfile.Decode(r.stored[name].Content)))
 		if err != nil {
 			r.warn("the data feed %s is not in use: %v", name, err)
 			return source{}

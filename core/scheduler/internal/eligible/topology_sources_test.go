@@ -368,3 +368,14 @@ func FuzzTopologyPlaces(f *testing.F) {
 		}
 	})
 }
+
+func TestPluginsGetTheTopologyFeedAsUTF8(t *testing.T) {
+	s := newSite(t)
+	s.activate(true, "")
+	s.put(part.Feed, "\xfe\xff\x00"+strings.Join(strings.Split(pairs, ""), "\x00")) // UTF-16
+	feeds := s.set().PluginFeeds()
+	at := slices.IndexFunc(feeds, func(feed *core.Feed) bool { return feed.Name == part.Feed })
+	if at < 0 || string(feeds[at].Content) != pairs || len(s.set().Warnings) > 0 {
+		t.Errorf("got the feeds %v and the warnings %q", feeds, s.set().Warnings)
+	}
+}
