@@ -39,10 +39,6 @@ func newEndpoint(address string, o rpc.Options) (*endpoint, error) {
 		return nil, err
 	}
 	e := &endpoint{LazyConn: conn, batcher: &rpc.Batcher{Jobs: func() rpc.Submitter { return conn.JobService() }}}
-	if o.FastFailover {
-		o.FastFailover = false
-		e.once, err = newEndpoint(address, o)
-	}
 	return e, err
 }
 
