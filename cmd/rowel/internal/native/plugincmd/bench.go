@@ -56,7 +56,7 @@ func pluginBench(c *cli.Context) error {
 	}
 	compared, err := trial.Bench(c.Context, c.Args().First(), module, setup)
 	if err != nil {
-		return withConfigLine(c, setup.Config, err)
+		return err
 	}
 	rows := view.NewTable(
 		view.Left("CLUSTER"), view.Left("POLICY"), view.Right("MEDIAN"), view.Right("SLOWEST"), view.Right("MFUEL"),
