@@ -79,13 +79,22 @@ func (p Program) NewFakeAPI(t *testing.T) *FakeAPI {
 	mux.Handle(wireconnect.NewPluginServiceHandler(fakePlugins{FakeAPI: f}))
 	mux.Handle(wireconnect.NewCycleServiceHandler(fakeCycles{FakeAPI: f}))
 	mux.Handle(wireconnect.NewSpecServiceHandler(fakeSpec{FakeAPI: f}))
-	server := httptest.NewUnstartedServer(mux)
+	server := httptest.NewUnstartedServer(withoutIdempotencyKeys(mux))
 	server.Config.Protocols = new(http.Protocols)
 	server.Config.Protocols.SetUnencryptedHTTP2(true)
 	server.Start()
 	t.Cleanup(server.Close)
 	f.Address = strings.TrimPrefix(server.URL, "http://")
 	return f
+}
+
+// withoutIdempotencyKeys removes the key from the content type of a write, as a controller does.
+func withoutIdempotencyKeys(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		contentType, _, _ := strings.Cut(r.Header.Get("Content-Type"), ";")
+		r.Header.Set("Content-Type", contentType)
+		next.ServeHTTP(w, r)
+	})
 }
 
 // Run runs the program against this controller.
