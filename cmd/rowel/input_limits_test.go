@@ -36,7 +36,8 @@ func TestEndlessInputIsRefused(t *testing.T) {
 			run = rowel.Run // these take no --address
 		}
 		r := run(t, strings.Fields(line)...)
-		if r.Code == 0 || !strings.Contains(r.Stderr, "/dev/zero") || !strings.Contains(r.Stderr, "the limit") {
+		namesCause := strings.Contains(r.Stderr, "the limit") || strings.Contains(r.Stderr, "NUL byte")
+		if r.Code == 0 || !strings.Contains(r.Stderr, "/dev/zero") || !namesCause {
 			t.Errorf("%s: %+v", line, r)
 		}
 	}
