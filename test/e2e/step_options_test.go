@@ -22,7 +22,7 @@ type stepCase struct {
 
 // stepPrelude defines what the scripts share. "show VARIABLE OPTIONS" prints a variable of each task, by rank.
 const stepPrelude = `#!/bin/bash
-show() { v=$1; shift; srun "$@" bash -c "echo \$SLURM_PROCID \${$v-unset}" | sort -n | cut -d' ' -f2-; }
+show() { v=$1; shift; srun "$@" bash -fc "echo \$SLURM_PROCID \${$v-unset}" | sort -n | cut -d' ' -f2-; }
 await() { for _ in $(seq 600); do eval "$1" && return; sleep 0.05; done; echo "timeout: $1"; }
 # hold OPTIONS starts a step that runs until release.
 hold() { rm -f up stop; srun "$@" sh -c 'touch up; until [ -e stop ]; do sleep 0.05; done' & await '[ -e up ]'; }
@@ -44,18 +44,20 @@ var stepCases = []stepCase{
 	{"overcommit", `srun -N1 -n5 true || echo refused; srun -N1 -n5 -O echo x`, "refused x x x x x"},
 	{
 		"exact exclusive whole immediate",
-		`hold -wn1 -n1 -c3 --exact; busy -wn1 -n1 -c2 --exact; busy -wn1 -n1 -c1 --exclusive; busy -wn1 -n1 -c1 --exact --whole
-		SLURM_EXIT_IMMEDIATE=9 srun -I -wn1 -n1 -c2 --exact true; echo $?; release`,
+		`one='-wn1 -n1 --mem=10 --gres=none'
+		hold $one -c3 --exact; busy $one -c2 --exact; busy $one -c1 --exclusive; busy $one -c1 --exact --whole
+		SLURM_EXIT_IMMEDIATE=9 srun -I $one -c2 --exact true; echo $?; release`,
 		"busy free busy 9",
 	},
 	{
 		"overlap oversubscribe external-launcher",
 		`hold -c2 --exact; for o in --overlap --oversubscribe --external-launcher; do busy --exact $o; done; busy; release`,
-		"free free free free",
+		"free free free busy",
 	},
 	{
 		"mem mem-per-cpu mem-per-gpu",
-		`hold -wn1 -n1 -c1 --exact --mem=600; for o in --mem=300 --mem=500 --mem-per-cpu=500 '-G1 --mem-per-gpu=500'; do busy -wn1 -n1 -c1 --exact $o; done
+		`hold -wn1 -n1 -c1 --exact --mem=600 --gres=none
+		for o in --mem=300 --mem=500 --mem-per-cpu=500 '-G1 --mem-per-gpu=500'; do busy -wn1 -n1 -c1 --exact $o; done
 		release; srun --mem=2G true || echo refused`,
 		"free busy busy busy refused",
 	},
@@ -63,7 +65,8 @@ var stepCases = []stepCase{
 		"gres gpus gpus-per-node gpus-per-task ntasks-per-gpu cpus-per-gpu",
 		`for o in "" --gres=gpu:1 -G1 --gpus-per-node=1 --gpus-per-task=1 --ntasks-per-gpu=2; do show CUDA_VISIBLE_DEVICES -N1 -n2 $o; done
 		show SLURM_STEP_GPUS -n1 --gres=none; show SLURM_CPUS_ON_NODE -n1 --exact -G1 --cpus-per-gpu=3
-		hold -wn2 -n1 --gres=gpu:1; show CUDA_VISIBLE_DEVICES -wn2 -n1 --gres=gpu:1; release; srun --gres=gpu:3 true || echo refused`,
+		one='-wn2 -n1 --exact --mem=10 --gres=gpu:1'; hold $one; show CUDA_VISIBLE_DEVICES $one; release
+		srun --gres=gpu:3 true || echo refused`,
 		"0,1 0,1 0 0 0 0 0 0 0 1 0 0 unset 3 1 refused",
 	},
 	{"time", `srun -t0:01 sleep 60 2>e; echo $?; grep -c 'CANCELLED AT .* DUE TO TIME LIMIT' e`, "143 1"},
@@ -168,24 +171,22 @@ var stepCases = []stepCase{
 	},
 }
 
-var strictStepCases = []stepCase{
+// stepRuleCases show the rules that apply without any option.
+var stepRuleCases = []stepCase{
 	{"", `hold -N3; busy; busy --overlap; release`, "busy free"},
 	{"", `show SLURMD_NODENAME -wn3 -n2; show SLURM_STEP_NODELIST -n2 | uniq`, "n1 n3 n[1-2]"},
 	{"", `srun nosuch; echo $?; srun -O -n11 -l echo x | grep -c '^ 3: x'; srun -u -n1 sh -c 'test -t 1 && echo terminal'`, "2 1 terminal"},
 	{"", `srun -n1 sh -c 'sleep 60 & echo $! >pid'; await "! kill -0 $(cat pid)"; echo gone`, "gone"},
 	{"", `srun -n3 sh -c 'exit $((SLURM_PROCID == 1))' 2>&1`, "srun: error: n2: task 1: Exited with exit code 1"},
-	{"", `srun -wn2 -n1 -D /no/such pwd`, "/tmp"},
+	{"", `srun -wn2 -n1 -D /no/such pwd 2>e || echo failed; grep -cm1 /no/such e`, "failed 1"},
 }
 
 // stepCluster starts three nodes, and returns the directory of the Slurm commands.
-func stepCluster(t *testing.T, strict bool) (c *cluster, commands string) {
+func stepCluster(t *testing.T) (c *cluster, commands string) {
 	t.Helper()
 	c = newCluster(t, 1, "")
 	for i := range 3 {
 		c.addAgent(fmt.Sprint("n", i+1), 4, `gres = "gpu:2"`, `control_groups = "off"`)
-	}
-	if strict {
-		c.rowel("apply", "--yes", writeFile(t, c.dir, "spec.hcl", "slurm {\n  strict = true\n}\n", 0o644))
 	}
 	commands = filepath.Join(c.dir, "bin")
 	c.rowel("slurm-links", commands)
@@ -208,10 +209,10 @@ var stepJob = []string{"-N3", "--ntasks-per-node=2", "--mincpus=4", "--gres=gpu:
 func TestStepOptionsHaveTheirEffect(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	for name, cases := range map[string][]stepCase{"default": stepCases, "strict": strictStepCases} {
+	for name, cases := range map[string][]stepCase{"options": stepCases, "rules": stepRuleCases} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c, commands := stepCluster(t, name == "strict")
+			c, commands := stepCluster(t)
 			for _, test := range cases {
 				if got, stderr := runScript(t, c, commands, test.script, stepJob...); got != test.want {
 					t.Errorf("%s\ngot  %s\nwant %s\n%s", test.script, got, test.want, stderr)
@@ -257,7 +258,7 @@ func TestNoStepOptionIsIgnored(t *testing.T) {
 func TestSignalsReachEachTaskOnce(t *testing.T) {
 	testenv.Slow(t)
 	t.Parallel()
-	c, commands := stepCluster(t, false)
+	c, commands := stepCluster(t)
 	const script = `trap : USR2
 cat >task <<'E'
 for s in USR1 USR2 TERM; do trap "echo $s >>got" $s; done
@@ -273,6 +274,29 @@ scancel $SLURM_JOB_ID; sleep 60`
 	want := strings.Fields("TERM TERM TERM USR1 USR1 USR1 USR2 USR2 USR2")
 	if signals := sortedLines(string(log)); got != "spared" || !slices.Equal(signals, want) {
 		t.Errorf("the tasks got %v, and the script said %q\n%s", signals, got, stderr)
+	}
+}
+
+// Each task holds a directory that is named after its GPU, until every other step has started or waits.
+func TestConcurrentStepsNeverShareAGPU(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c, commands := stepCluster(t)
+	const script = `cat >task <<'E'
+mkdir gpu$CUDA_VISIBLE_DEVICES || echo shared
+echo $CUDA_VISIBLE_DEVICES >>started
+until [ -e stop ]; do sleep 0.05; done
+rmdir gpu$CUDA_VISIBLE_DEVICES
+E
+touch started errors
+for i in 1 2 3 4; do srun -n1 --gpus=1 $options sh task 2>>errors & done
+await '[ $(($(wc -l <started) + $(grep -c "step creation temporarily disabled" errors))) -ge 4 ]'
+wc -l <started; release; wc -l <started`
+	for options, want := range map[string]string{"": "1 4", "--exact --mem=10": "2 4"} {
+		got, stderr := runScript(t, c, commands, "options='"+options+"'\n"+script, "-N1", "-n4", "--gres=gpu:2", "--mem=1000")
+		if got != want {
+			t.Errorf("with %q: got %q, want %q: the steps that started at once, and in all\n%s", options, got, want, stderr)
+		}
 	}
 }
 
