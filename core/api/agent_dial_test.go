@@ -1,12 +1,11 @@
 package api
 
 import (
-	"context"
 	"errors"
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -49,34 +48,12 @@ func echoHello(stream dispatch.Stream) error {
 	return core.Errorf(core.NotLeader, "leadership lost")
 }
 
-func TestAgentStreamsWorkWithAndWithoutTheUpgrade(t *testing.T) {
+func TestAgentStreamsWorkOnEachListener(t *testing.T) {
 	r := alone(t, true)
 	r.agents.serve = echoHello
-	// Without Serve's connections, the handler answers as 0.1.0 does.
-	old := httptest.NewUnstartedServer(r.server.Handler())
-	old.Config.Protocols = new(http.Protocols)
-	old.Config.Protocols.SetHTTP1(true)
-	old.Config.Protocols.SetUnencryptedHTTP2(true)
-	old.Start()
-	defer old.Close()
-	oldAgent := func(ctx context.Context, address string) (agent.Stream, error) {
-		return dialHTTP2(ctx, address, rpc.Options{})
-	}
-	for name, c := range map[string]struct {
-		dial     agent.Dialer
-		address  string
-		upgraded bool
-	}{
-		"TCP":            {AgentDialer(), r.address, true},
-		"Unix socket":    {AgentDialer(), "unix:" + r.socket, true},
-		"old controller": {AgentDialer(), old.Listener.Addr().String(), false},
-		"old agent":      {oldAgent, r.address, false},
-	} {
+	for name, address := range map[string]string{"TCP": r.address, "Unix socket": "unix:" + r.socket} {
 		t.Run(name, func(t *testing.T) {
-			stream, err := c.dial(t.Context(), c.address)
-			if _, upgraded := stream.(upgradedStream); err != nil || upgraded != c.upgraded {
-				t.Fatalf("stream %T: %v", stream, err)
-			}
+			stream := valueOf(AgentDialer()(t.Context(), address))
 			_ = stream.Send(&wire.AgentMessage{Kind: &wire.AgentMessage_Hello{Hello: &wire.AgentHello{Node: &wire.RegisterNode{Name: "n1"}}}})
 			if message, err := stream.Receive(); message.GetWelcome().GetLeader() != "n1" {
 				t.Errorf("received %v, %v", message, err)
@@ -133,13 +110,11 @@ func TestDroppedHandshakeMeansOverload(t *testing.T) {
 	}
 }
 
-func TestAgentOverHTTP2HearsTheKindOfARefusal(t *testing.T) {
-	ofKind(t, "an invalid address", errOf(dialHTTP2(t.Context(), "no port", rpc.Options{})), core.Invalid)
-	f := newFixture(t)
-	f.config.Insecure = true
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	stream := valueOf(dialHTTP2(ctx, fakeController(t, f.handler().ServeHTTP).Listener.Addr().String(), rpc.Options{}))
-	_ = stream.Send(&wire.AgentMessage{}) // the refusal may come first
-	ofKind(t, "the refusal", errOf(stream.Receive()), core.Conflict)
+func TestAgentBehindAProxyThatDropsTheUpgradeHearsTheRemedy(t *testing.T) {
+	proxy := fakeController(t, http.NotFound)
+	stream := valueOf(AgentDialer()(t.Context(), proxy.Listener.Addr().String()))
+	if _, err := stream.Receive(); err == nil || !strings.Contains(err.Error(), "a proxy must pass the header Upgrade") {
+		t.Errorf("got %v", err)
+	}
+	coded(t, "an agent that asks for none", agentService{}.Connect(t.Context(), nil), "agent_upgrade_missing")
 }

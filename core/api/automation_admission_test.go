@@ -23,6 +23,10 @@ func (a admitting) Admit(_ context.Context, _ string, job *core.Submission) ([]s
 	return nil, a.admit(job)
 }
 
+func (a admitting) AdmitUpdate(_ context.Context, _ activation.Update, job *core.Submission) ([]string, error) {
+	return nil, a.admit(job)
+}
+
 // readingGroups is plugins with an admission rule that reads a user's groups.
 type readingGroups struct{ fakePlugins }
 

@@ -9,7 +9,6 @@ import (
 	"github.com/rowelhq/rowel/core"
 	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/history"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -51,9 +50,6 @@ func TestRestoredHistoryMustReachEveryMember(t *testing.T) {
 		same(t, what, got, stored)
 		same(t, what+" is audited", audited, stored > 0 || code != "")
 	}
-	f.atLevel(feature.RestoredResults - 1)
-	expect("during an upgrade", pastJob(5), 0, "feature_level_too_low")
-	f.atLevel(feature.RestoredResults)
 	peer := newFixture(t)
 	peer.config.Insecure, peer.config.Imports = true, f.config.Imports
 	address := newFixture(t).followFake(peer.handler())

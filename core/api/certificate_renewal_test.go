@@ -10,7 +10,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -94,9 +93,6 @@ func TestCertificateIsRecordedOnlyIfTheStateLacksIt(t *testing.T) {
 		must(t, f.server.recordCertificate(t.Context(), core.RecordCertificate{Certificate: cert}))
 		return len(f.proposed) > 0
 	}
-	f.atLevel(feature.AgentCertificates - 1)
-	same(t, "during an upgrade", recorded(), false)
-	f.atLevel(feature.AgentCertificates)
 	same(t, "a new one", recorded(), true)
 	same(t, "a known one", recorded(), false)
 	f.must(core.RemoveNodes{Names: []string{"n1"}})

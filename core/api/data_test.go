@@ -107,6 +107,7 @@ func TestFeedIsCheckedBeforeAnythingIsProposed(t *testing.T) {
 		"a failed barrier":      {good, func(f *fixture, _ dataService) { f.barrier = errInjected }, injected},
 		"a full disk":           {good, func(f *fixture, _ dataService) { f.full = errInjected }, "feed_not_stored"},
 		"no leader":             {good, func(f *fixture, _ dataService) { f.loseLeader() }, "no_leader"},
+		"an undefined switch":   {feedOf("topology", []byte("SwitchName=top Switches=lost\n")), func(*fixture, dataService) {}, "topology_feed_invalid"},
 		"too many feeds": {good, func(f *fixture, _ dataService) {
 			for i := range core.MaxFeeds {
 				f.must(core.PutFeed{Name: fmt.Sprint("f", i), SHA256: digest(nil)})

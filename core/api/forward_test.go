@@ -2,11 +2,7 @@ package api
 
 import (
 	"context"
-	"errors"
-	"net/http"
 	"testing"
-
-	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
@@ -81,15 +77,6 @@ func TestErrorsFromTheLeaderKeepWhatAClientNeedsToRetry(t *testing.T) {
 	lost, cancel := context.WithCancelCause(t.Context())
 	cancel(core.Refuse(core.Unknown, "leadership_lost", "ctl-2"))
 	coded(t, "after a change of leader", fromLeader(lost, context.Canceled), "leadership_lost")
-	older := connect.NewError(connect.CodeUnimplemented, errors.New("unknown call"))
-	same(t, "a key that is unsupported", errors.Is(fromLeader(rpc.WithKey(t.Context(), "k"), older), errKeysUnsupported), true)
 	same(t, "an unread request", rpc.IsUnread(fromLeader(t.Context(), rpc.Unread(errInjected))), true)
 	same(t, "one that was read", rpc.IsUnread(fromLeader(t.Context(), rpc.ToStatus(errInjected))), false)
-}
-
-func TestOlderLeaderHasNoStepsAndNoChangeCursor(t *testing.T) {
-	f := newFixture(t)
-	f.followFake(http.NotFoundHandler())
-	coded(t, "steps", errOf(ask(asAlice, stepService{f.server}.List, &wire.ListStepsRequest{})), "")
-	coded(t, "the last change", errOf(ask(asAlice, jobChangeService{f.server}.LastChange, &wire.LastChangeRequest{})), "")
 }

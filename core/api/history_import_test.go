@@ -13,7 +13,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/history"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -87,10 +86,7 @@ func TestImportsNeedAHistoryAndTheFeatureLevel(t *testing.T) {
 	expect("without a history", "history_import_unsupported")
 	coded(t, "a peer's request then", errOf(ask(asAdmin, s.ListBatches, &wire.ListBatchesRequest{})), "history_import_unsupported")
 	f.withHistoryFile()
-	f.atLevel(feature.HistoryImport - 1)
-	expect("during an upgrade", "feature_level_too_low")
-	f.atLevel(feature.HistoryImport)
-	expect("after it", "")
+	expect("with one", "")
 	job := f.job(f.pending())
 	keys := []*wire.JobKey{history.KeyOf(job), {Id: uint64(job.ID), SubmittedUnixNano: 1}, {Id: 99, SubmittedUnixNano: 1}}
 	sameList(t, "jobs that have not moved here", valueOf(ask(asAdmin, s.PlanImport, &wire.PlanImportRequest{Keys: keys})).Missing, 1, 2)

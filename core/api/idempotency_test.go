@@ -2,17 +2,13 @@ package api
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"strings"
 	"testing"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 	"github.com/rowelhq/rowel/core/wire/wireconnect"
 )
@@ -41,12 +37,12 @@ func (id identity) keyed(call string) identity {
 }
 
 func TestOnlyKeysOfOtherWritesThanSubmissionsAreForwarded(t *testing.T) {
-	older := connect.NewError(connect.CodeUnimplemented, errors.New("unknown call"))
 	for caller, want := range map[identity]bool{
 		asAlice: false, asAlice.keyed(wireconnect.JobServiceCancelProcedure): true,
 		asAlice.keyed(wireconnect.JobServiceSubmitProcedure): false,
 	} {
-		same(t, fmt.Sprint(caller.request), rpc.IsKeyUnsupported(withCallersKey(caller.context()), older), want)
+		ctx := caller.context()
+		same(t, fmt.Sprint(caller.request), withCallersKey(ctx) != ctx, want)
 	}
 }
 
@@ -60,14 +56,13 @@ func TestWriteIsDoneOnceIfItHasAKey(t *testing.T) {
 		done      int
 		want      core.Code // of the second
 	}{
-		"with a key":      {reload, "k", nil, func(f *fixture) { f.atLevel(feature.Receipts) }, 1, ""},
+		"with a key":      {reload, "k", nil, func(*fixture) {}, 1, ""},
 		"without one":     {reload, "", nil, func(*fixture) {}, 2, ""},
 		"after a failure": {reload, "k", errInjected, func(*fixture) {}, 2, ""},
 		"a submission": {
 			wireconnect.JobServiceSubmitEachProcedure, "k", nil, func(f *fixture) { f.barrier = errInjected }, 2, "",
 		},
 		"a failed barrier":       {reload, "k", nil, func(f *fixture) { f.barrier = errInjected }, 0, injected},
-		"during an upgrade":      {reload, "k", nil, func(f *fixture) { f.atLevel(feature.Receipts - 1) }, 0, "feature_level_too_low"},
 		"a delivery":             {signal, "k", nil, func(*fixture) {}, 1, ""},
 		"one that has failed":    {signal, "k", errInjected, func(*fixture) {}, 2, ""},
 		"one that may have run":  {signal, "k", unknown, func(*fixture) {}, 1, "earlier_attempt_interrupted"},

@@ -11,7 +11,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -158,10 +157,6 @@ func TestActingForOthersNeedsAStoredTokenAndEndsWithIt(t *testing.T) {
 		same(t, "warnings", len(f.server.rootTokenWarnings(asAdmin)), 1)
 		time.Sleep(time.Hour)
 		same(t, "after its expiry", len(f.server.rootTokenWarnings(asAdmin)), 0)
-		f.atLevel(feature.ActsFor - 1)
-		older := core.Token{Role: "user", Name: "alice"}
-		must(t, f.server.grantActsFor(asAlice, &older, ""))
-		same(t, "the right stored during an upgrade", older.ActsFor, "")
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -20,6 +21,10 @@ func (f foreseen) Explain(job *core.Job) core.Explanation {
 }
 
 func (f foreseen) Foresee(job *core.Job) core.Explanation { return f.Explain(job) }
+
+func (foreseen) Site() (none cluster.Site) { return none }
+
+func (foreseen) UnknownOrder(...string) string { return "" }
 
 func (f foreseen) Expected() (starts []core.ExpectedStart) {
 	for _, job := range f {

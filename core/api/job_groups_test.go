@@ -86,7 +86,7 @@ func TestPendingJobsFollowTheGroupsOfTheirPartition(t *testing.T) {
 		update            core.Code
 	}{{own.Name, own.Name, ""}, {"no-such-group", "", "updated_but_kept_out"}} {
 		spec, seen := r.store.View().Spec()
-		spec.Slurm.Strict, spec.Partitions[0].Allow.Groups = true, []string{step.allowed}
+		spec.Partitions[0].Allow.Groups = []string{step.allowed}
 		r.must(core.ReplaceSpec{Spec: spec, Seen: seen, By: "root"})
 		for view := r.store.View(); view.Job(id).Spec.On().Groups != step.recorded; view = r.store.View() {
 			<-view.Changed()
@@ -192,21 +192,15 @@ func TestGroupsAreUpdatedOnlyWhereTheyHaveChangedAndMatter(t *testing.T) {
 	sameList(t, "jobs", f.proposed[0].(core.UpdateJobs).Refs, core.JobRef{ID: left})
 }
 
-func TestUpdatedJobThatIsKeptOutIsReportedOnRequest(t *testing.T) {
+func TestUpdatedJobThatIsKeptOutIsReported(t *testing.T) {
 	f := newFixture(t)
 	f.withLab()
 	keptOut := func(partition string, in core.JobState) error {
 		spec := jobWith(func(s *core.JobSpec) { s.Partition = partition }).Spec
 		return f.server.keptOut(f.view(), &state.UpdatePreview{Jobs: []core.Job{{Spec: &spec, State: in}}})
 	}
-	coded(t, "by default", keptOut("lab", core.JobPending), "")
-	f.respecify(func(s *core.ClusterSpec) { s.Slurm.Strict = true })
-	coded(t, "in strict mode", keptOut("lab", core.JobPending), "updated_but_kept_out")
+	coded(t, "a pending job", keptOut("lab", core.JobPending), "updated_but_kept_out")
 	coded(t, "a finished job", keptOut("lab", core.JobFailed), "")
 	coded(t, "a partition that is gone", keptOut("gone", core.JobPending), "")
 	coded(t, "no job", f.server.keptOut(f.view(), &state.UpdatePreview{}), "")
-	f.respecify(func(s *core.ClusterSpec) { s.Jobs.ReportLostAccess = new(false) })
-	coded(t, "turned off in strict mode", keptOut("lab", core.JobPending), "")
-	f.respecify(func(s *core.ClusterSpec) { s.Slurm.Strict, s.Jobs.ReportLostAccess = false, new(true) })
-	coded(t, "turned on without it", keptOut("lab", core.JobPending), "updated_but_kept_out")
 }

@@ -9,11 +9,9 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	apiclient "github.com/rowelhq/rowel/core/api/client"
-	"github.com/rowelhq/rowel/core/internal/feature"
-	"github.com/rowelhq/rowel/core/wire"
 )
 
-func TestStrictModeWidensNodeRanges(t *testing.T) {
+func TestNodeRangesAreWidened(t *testing.T) {
 	r := alone(t, false)
 	client := r.local()
 	submit := func(options string) *core.JobSpec {
@@ -26,20 +24,6 @@ func TestStrictModeWidensNodeRanges(t *testing.T) {
 			t.Fatal(err)
 		}
 		return r.store.View().Job(submitted.Jobs[0]).Spec
-	}
-	if submit("nodes").On().Spread {
-		t.Error("a range is widened without strict mode")
-	}
-	spec, seen, err := client.Spec(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	spec.Slurm.Strict = true
-	if _, err := client.ReplaceSpec(t.Context(), spec, seen, false); err != nil {
-		t.Fatal(err)
-	}
-	if got, err := client.SlurmSettings(t.Context()); err != nil || got != spec.Slurm {
-		t.Errorf("settings are %+v, %v", got, err)
 	}
 	for options, want := range map[string]bool{"nodes": true, "ntasks": false, "nodes use-min-nodes": false} {
 		if got := submit(options).On().Spread; got != want {
@@ -54,29 +38,18 @@ func TestStrictModeWidensNodeRanges(t *testing.T) {
 	}
 }
 
-func TestKeysOverrideTheModeOfASubmission(t *testing.T) {
-	for _, strict := range []bool{false, true} {
-		r := alone(t, false)
-		spec := core.ClusterSpec{Slurm: core.SlurmSettings{Strict: strict}, Partitions: []core.Partition{
-			{Name: "main", Default: true},
-			{Name: "other", Jobs: core.JobRules{PreferMostNodes: new(!strict), RefuseInfeasible: new(!strict)}},
-		}}
-		r.must(core.ReplaceSpec{Spec: spec, By: "root"})
-		r.must(core.RegisterNode{Name: "n1", Agent: "a", Capacity: core.Resources{CPUs: 4}})
-		for partition, want := range map[string]bool{"": strict, "other": !strict} {
-			job := sleepJob(uint32(os.Getuid()))
-			job.Spec.Partition, job.Spec.MaxNodes, job.Options = partition, 2, []string{"nodes"}
-			submitted, err := r.local().Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{job})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if got := r.store.View().Job(submitted.Jobs[0]).Spec.On().Spread; got != want {
-				t.Errorf("strict %v, partition %q: widened %v", strict, partition, got)
-			}
-			job.Spec.CPUsPerTask = 5
-			if _, err := r.local().Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{job}); (err != nil) != want {
-				t.Errorf("strict %v, partition %q: an infeasible job gives %v", strict, partition, err)
-			}
+func TestPartitionMayLetAnInfeasibleJobWait(t *testing.T) {
+	r := alone(t, false)
+	spec := core.ClusterSpec{Partitions: []core.Partition{
+		{Name: "main", Default: true}, {Name: "other", Jobs: core.JobRules{RefuseInfeasible: new(false)}},
+	}}
+	r.must(core.ReplaceSpec{Spec: spec, By: "root"})
+	r.must(core.RegisterNode{Name: "n1", Agent: "a", Capacity: core.Resources{CPUs: 4}})
+	for partition, isRefused := range map[string]bool{"": true, "other": false} {
+		job := sleepJob(uint32(os.Getuid()))
+		job.Spec.Partition, job.Spec.CPUsPerTask = partition, 5
+		if _, err := r.local().Submit(t.Context(), apiclient.NewRequestKey(), []core.Submission{job}); (err != nil) != isRefused {
+			t.Errorf("partition %q: got %v", partition, err)
 		}
 	}
 }
@@ -92,30 +65,22 @@ func TestNormalizedJobHasOneFormForEachRequest(t *testing.T) {
 	layout := func(l core.CPULayout) jobChange { return withTerms(core.Terms{Layout: l}) }
 	idle, single := layout(core.CPULayout{IdleThreadMemory: true}), layout(core.CPULayout{ThreadsPerCore: 1})
 	siblings := layout(core.CPULayout{ThreadsPerCore: 1, SiblingThreads: true})
-	const now = wire.FeatureLevel
 	for name, c := range map[string]struct {
-		level      uint32
 		option     string
 		sent, want jobChange // nil: as sent
 	}{
-		"a command line at the limit": {now, "", line(core.MaxCommandLineBytes), nil},
-		"a longer one":                {now, "", line(core.MaxCommandLineBytes + 1), line(0)},
-		"--mem=0":                     {now, "mem", nothing, withTerms(core.Terms{AllMemory: true})},
-		"--mem-per-cpu=0":             {now, "mem-per-cpu", nothing, withTerms(core.Terms{AllMemory: true})},
-		"--mem=1":                     {now, "mem", memory, nil},
-		"memory per GPU":              {now, "", perGPU("gpu:1", 5), nil},
-		"without GPUs":                {now, "", perGPU("", 5), perGPU("", 0)},
-		"idle threads":                {feature.IdleThreadMemory, "", idle, nil},
-		"before their level":          {feature.IdleThreadMemory - 1, "", idle, layout(core.CPULayout{})},
-		"sibling threads":             {now, "", siblings, layout(core.CPULayout{SiblingThreads: true})},
-		"a core for each CPU":         {feature.SiblingThreads - 1, "", siblings, single},
-		"one thread":                  {feature.CPULayout, "", single, nil},
-		"before layouts":              {feature.CPULayout - 1, "", single, withTerms(core.Terms{Constraint: core.LabelThreads + "=1"})},
-		"another layout then":         {feature.CPULayout - 1, "", layout(core.CPULayout{Sockets: 2}), nil},
-		"no terms then":               {feature.CPULayout - 1, "", nothing, nil},
+		"a command line at the limit": {"", line(core.MaxCommandLineBytes), nil},
+		"a longer one":                {"", line(core.MaxCommandLineBytes + 1), line(0)},
+		"--mem=0":                     {"mem", nothing, withTerms(core.Terms{AllMemory: true})},
+		"--mem-per-cpu=0":             {"mem-per-cpu", nothing, withTerms(core.Terms{AllMemory: true})},
+		"--mem=1":                     {"mem", memory, nil},
+		"memory per GPU":              {"", perGPU("gpu:1", 5), nil},
+		"without GPUs":                {"", perGPU("", 5), perGPU("", 0)},
+		"idle threads":                {"", idle, nil},
+		"sibling threads":             {"", siblings, layout(core.CPULayout{SiblingThreads: true})},
+		"one thread":                  {"", single, nil},
 	} {
 		f := newFixture(t)
-		f.atLevel(c.level)
 		job, want := jobWith(c.sent), jobWith(c.sent)
 		if c.want != nil {
 			want = jobWith(c.want)
@@ -128,7 +93,6 @@ func TestNormalizedJobHasOneFormForEachRequest(t *testing.T) {
 
 func TestMinimumTimeIsRoundedAndANegativeLimitIsNot(t *testing.T) {
 	f := newFixture(t)
-	f.respecify(func(s *core.ClusterSpec) { s.Jobs.SlurmTimeLimits = new(true) })
 	job := jobWith(withTerms(core.Terms{MinTime: time.Second}))
 	job.Options, job.Spec.TimeLimit = []string{}, -time.Second
 	f.drafterAs(asAlice).normalizeJob(&job)

@@ -45,9 +45,6 @@ func TestTimeLimitOfStartedJobsChangesOnlyIfTheirNodesCan(t *testing.T) {
 		same(t, name+" applies to running jobs", command.Running, c.running)
 		same(t, name+" has notes", len(notes), c.notes)
 	}
-	f := newFixture(t)
-	f.atLevel(3)
-	ofKind(t, "during an upgrade", errOf(f.server.timeLimitNotes(f.view(), time.Hour, nil)), core.Conflict)
 }
 
 func TestLongerTimeLimitIsNotedIfItMeetsAReservation(t *testing.T) {

@@ -77,14 +77,6 @@ func TestRenameLeavesTheFilesOfAJobThatRuns(t *testing.T) {
 	same(t, "redacted", redacted(f.job(runs)).GetSpec().GetLaunchName(), "")
 }
 
-func TestOnlyTheOwnerRenamesDuringAnUpgrade(t *testing.T) {
-	f := newFixture(t)
-	f.atLevel(8)
-	id, rename := f.running(), core.JobChanges{Name: new("next")}
-	sameList(t, "a coordinator", outcomeCodes(valueOf(f.change(asCarol, rename, id))), "feature_level_too_low")
-	sameList(t, "the owner", outcomeCodes(valueOf(f.change(asAlice, rename, id))), "")
-}
-
 func TestAuditLogNamesANewOutputFile(t *testing.T) {
 	target, _ := targetOf(core.UpdateJobs{Changes: core.JobChanges{Output: new("/a"), Error: new("/b")}})
 	same(t, target, strings.HasSuffix(target, `, output "/a", error "/b"`), true)

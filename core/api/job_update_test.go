@@ -20,7 +20,7 @@ func (f *fixture) change(caller identity, changes core.JobChanges, ids ...core.J
 func TestUpdatePassesTheChecksOfWhatItChanges(t *testing.T) {
 	rejection := core.Refuse(core.Denied, "not_authenticated")
 	reject := func(f *fixture) { f.admitWith(func(*core.Submission) error { return rejection }) }
-	strict := func(f *fixture) { f.respecify(func(s *core.ClusterSpec) { s.Jobs.RefuseInfeasible = new(true) }) }
+	refusing := func(f *fixture) { f.respecify(func(s *core.ClusterSpec) { s.Jobs.RefuseInfeasible = new(true) }) }
 	limited := func(f *fixture) {
 		f.respecify(func(s *core.ClusterSpec) { s.Accounts[0].Limits.PerJob.CPUs = new(uint32(2)) })
 	}
@@ -40,8 +40,8 @@ func TestUpdatePassesTheChecksOfWhatItChanges(t *testing.T) {
 		"it is not asked of priority": {plain, false, core.JobChanges{Priority: new(uint32(1))}, reject, core.Internal},
 		"beyond a limit":              {exclusive, false, rename, limited, core.Denied},
 		"so, but running":             {exclusive, true, rename, limited, core.Internal},
-		"to a size that no node has":  {plain, false, resize, strict, core.Invalid},
-		"of that size already":        {huge, false, rename, strict, core.Internal},
+		"to a size that no node has":  {plain, false, resize, refusing, core.Invalid},
+		"of that size already":        {huge, false, rename, refusing, core.Internal},
 		"an invalid recipient":        {plain, false, core.JobChanges{MailTo: new("a b")}, nothing, core.Invalid},
 		"a user who gets no mail":     {func(s *core.JobSpec) { s.User = "a b" }, false, rename, nothing, core.Internal},
 	} {
@@ -117,8 +117,6 @@ func TestElementsOfAnArrayMustBeAmendedAlike(t *testing.T) {
 	resize := func(_ *core.Job, job *core.Submission) { job.Spec.Tasks = 2 }
 	coded(t, "alike", admit(resize), "")
 	coded(t, "unevenly", admit(func(old *core.Job, job *core.Submission) { job.Spec.Comment = old.Spec.Name }), "array_amended_unevenly")
-	f.atLevel(3)
-	ofKind(t, "a new size during an upgrade", admit(resize), core.Conflict)
 }
 
 func TestAmendmentsOfRulesJoinTheUpdateWhereTheyCanApply(t *testing.T) {

@@ -19,6 +19,10 @@ func (p preparing) Prepare(ctx context.Context, c core.ActivatePlugin) error {
 	return p.fakePlugins.Prepare(ctx, c)
 }
 
+func (p preparing) PrepareFor(ctx context.Context, c core.ActivatePlugin, _ *core.ClusterSpec) ([]string, error) {
+	return nil, p.Prepare(ctx, c)
+}
+
 func TestPartitionOfACheckIsItsScope(t *testing.T) {
 	f := newFixture(t)
 	var prepared []core.ActivatePlugin

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -21,9 +20,6 @@ func TestDryRunInspectsAModuleAndInstallsNothing(t *testing.T) {
 		return errOf(upload(asAdmin.context(), pipe{}, pluginService{f.server}.Install,
 			moduleOf(text, &wire.InstallPluginHeader{DryRun: true, Sha256: "other"})...))
 	}
-	f.atLevel(feature.PluginSources - 1)
-	coded(t, "during an upgrade", try("fifo@1.0.0\n"), "feature_level_too_low")
-	f.atLevel(feature.PluginSources)
 	coded(t, "a plugin", try("fifo@1.0.0\n"), "")
 	ofKind(t, "no plugin", try("text"), core.Invalid)
 	same(t, "commands", len(f.proposed), 0)

@@ -353,3 +353,13 @@ func TestPluginIsShownWithTheSlotsThatItHasOrHad(t *testing.T) {
 	coded(t, "a download by a client that is gone", errOf(download(t.Context(), pipe{failAt: 1}, pluginService{f.server}.Fetch, q)),
 		injected)
 }
+
+func (p fakePlugins) PrepareFor(ctx context.Context, c core.ActivatePlugin, _ *core.ClusterSpec) ([]string, error) {
+	return nil, p.Prepare(ctx, c)
+}
+
+func (p fakePlugins) AdmitUpdate(ctx context.Context, _ activation.Update, job *core.Submission) ([]string, error) {
+	return p.Admit(ctx, job.Spec.User, job)
+}
+
+func (fakePlugins) ReadsGroups() bool { return false }

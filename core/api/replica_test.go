@@ -271,6 +271,8 @@ func (a *fakeAgents) Signal(job *core.Job, signal int32, _ wire.SignalScope) err
 	return nil
 }
 
+func (a *fakeAgents) CheckTimeLimitChange(*core.Job) (string, error) { return "", nil }
+
 func (a *fakeAgents) PostStep(context.Context, *wire.StepMessage, uint32) error { return nil }
 
 func (a *fakeAgents) RefuseStep(*wire.StepMessage, uint32, *core.Job) {}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -74,10 +73,7 @@ func TestRestoreConsultsTheHistoryOnlyIfItCan(t *testing.T) {
 	coded(t, "without a history", since(f.view()), "")
 	f.withHistoryFile()
 	coded(t, "without a view", since(nil), "")
-	f.atLevel(feature.RestoredResults - 1)
-	coded(t, "during an upgrade", since(f.view()), "")
-	f.atLevel(feature.RestoredResults)
-	coded(t, "after it", since(f.view()), "history_incomplete")
+	coded(t, "with both", since(f.view()), "history_incomplete")
 }
 
 // archivedSteps is an archive that has the same steps for every question.
@@ -136,17 +132,9 @@ func TestTakeOverOfTheArchiveCountsTheRefusedClusters(t *testing.T) {
 	same(t, "refused", answer.GetRefused(), 2)
 }
 
-func TestLackingFilesAreRecordedFromLevel9(t *testing.T) {
+func TestLackingFilesAreRecorded(t *testing.T) {
 	f := newFixture(t)
-	record := func(isUnscheduled bool) error {
-		sent := &wire.RecordBackup{Host: "a", IntervalNanoseconds: int64(time.Hour), Lacks: "/srv/ca.key", Unscheduled: isUnscheduled}
-		return errOf(backupStatusService{f.server}.record(asAdmin.context(), asAdmin, &wire.RecordBackupRequest{Backup: sent}))
-	}
-	f.atLevel(feature.CompleteBackups - 1)
-	coded(t, "unscheduled, during an upgrade", record(true), "feature_level_too_low")
-	coded(t, "scheduled", record(false), "")
-	same(t, "files", f.view().Backups().Lacks, "")
-	f.atLevel(feature.CompleteBackups)
-	coded(t, "after it", record(true), "")
+	sent := &wire.RecordBackup{Host: "a", IntervalNanoseconds: int64(time.Hour), Lacks: "/srv/ca.key", Unscheduled: true}
+	valueOf(backupStatusService{f.server}.record(asAdmin.context(), asAdmin, &wire.RecordBackupRequest{Backup: sent}))
 	same(t, "files", f.view().Backups().Lacks, "/srv/ca.key")
 }

@@ -60,8 +60,8 @@ func checkOwnNode(id identity, names []string) error {
 // maxTopologyEdits bounds how often the edit for a feed starts again because the specification has changed meanwhile.
 const maxTopologyEdits = 5
 
-// followTopologyFeed refuses an invalid topology. It gives the specification's default topology the switches or blocks of a feed that is being put. So the
-// later of the two counts. A default without any takes them from the stored feed anyway.
+// followTopologyFeed refuses an invalid topology. It gives the specification's default topology the switches or blocks
+// of a feed that is being put. So the later of the two counts. A default without any takes them from the stored feed anyway.
 func (s *Server) followTopologyFeed(ctx context.Context, put core.PutFeed, content []byte) error {
 	if put.Name != part.Feed {
 		return nil

@@ -156,12 +156,10 @@ func TestTableUnderAnEarlierSpellingIsReplaced(t *testing.T) {
 	sameList(t, "stored", []bool{f.view().JobTable("ann", "cron") != nil, f.view().JobTable(annsName, "cron") != nil}, false, true)
 }
 
-func TestNamesOfRootAndOfAMixedClusterStayApart(t *testing.T) {
+func TestNamesOfRootStayApart(t *testing.T) {
 	f := withDirectory(t)
 	f.server.fakeNames().byName.set("toor", nameservice.User{Name: "toor"}, nil)
 	same(t, "UID 0", f.server.userIdentity("toor").User, "toor")
-	f.atLevel(8)
-	same(t, "at level 8", f.server.userIdentity("ann").User, "ann")
 }
 
 func TestSpellingWithDataStaysTheUsersName(t *testing.T) {

@@ -285,11 +285,6 @@ func TestNoRequestOvertakesTheLaunchAtAConnection(t *testing.T) {
 
 func TestReaderRetriesWhereOutputMayStillCome(t *testing.T) {
 	withRunningJob(t, func(t *testing.T, r *room, a *agent, id core.JobID) {
-		reading := r.read(id, 0, nil)
-		a.output(&wire.OutputChunk{Request: a.asked().GetRequest(), Error: "too many output readers on this node: try again later", Done: true})
-		if err := <-reading.done; core.KindOf(err) != core.Unavailable {
-			t.Errorf("an older agent at its limit: %s %v", core.KindOf(err), err)
-		}
 		a.report(core.JobCompleted, id)
 		a.acked()
 		a.hangUp()

@@ -64,22 +64,6 @@ func TestStepsOfRunningJobsShareALogEntry(t *testing.T) {
 	})
 }
 
-func TestStepsWaitInTheSpoolBelowTheirFeatureLevel(t *testing.T) {
-	inRoom(t, func(t *testing.T, r *room) {
-		r.store.Reach(3)
-		a := r.connect("n1", "a1")
-		defer a.hangUp()
-		id := r.start("n1")
-		a.launched()
-		a.reportStep(id, time.Now(), wire.FromReport(core.JobReport{Job: id, Attempt: 1, State: core.JobCompleted}))
-		if acked := a.acked(); !slices.Equal(acked, []core.JobID{id}) {
-			t.Errorf("acknowledged jobs: %v", acked)
-		}
-		time.Sleep(2 * time.Second)
-		a.nothing()
-	})
-}
-
 func TestLiveStepsSkipsNodesThatDoNotAnswer(t *testing.T) {
 	inRoom(t, func(t *testing.T, r *room) {
 		old := r.connect("old", "a")

@@ -88,7 +88,7 @@ func TestComponentUsesANodeThatAlreadyCounts(t *testing.T) {
 func TestComponentsThatExceedALimitTogetherAreRefused(t *testing.T) {
 	c := newHetCluster(t, 3, func(s *core.ClusterSpec) {
 		s.QOS, s.Partitions[0].QOS = []core.QOS{{Name: "small", Limits: core.Limits{Group: core.Bounds{CPUs: bound(4)}}}}, "small"
-		s.Licenses = "lic:3"
+		s.Licenses, s.Jobs.DenyOnLimit = "lic:3", new(true)
 	})
 	for name, edit := range map[string]func(*core.JobSpec){"CPUs": cpusPerTask(3), "licenses": licenses("lic:2")} {
 		job := core.Submission{Spec: core.JobSpec{Name: "het", User: "ada", Nodes: 1, Tasks: 1, CPUsPerTask: 2}}

@@ -158,21 +158,19 @@ func TestTimeMinGetsWhatTheLimitsLeave(t *testing.T) {
 func TestDenyOnLimitDecidesBetweenRefusalAndWaiting(t *testing.T) {
 	yes, no := new(true), new(false)
 	for i, test := range []struct {
-		strict              bool
 		key, qos, part      *bool
 		refused, whenPaused bool
 	}{
-		{refused: true, whenPaused: true},
-		{strict: true},
+		{},
 		{key: no},
 		{qos: no},
-		{strict: true, key: yes, refused: true, whenPaused: true},
-		{strict: true, qos: yes, refused: true},
+		{key: yes, refused: true, whenPaused: true},
+		{qos: yes, refused: true},
 		{key: no, qos: no, part: yes, refused: true},
 	} {
 		for bounds, want := range map[core.Bounds]bool{{Minutes: "cpu=0"}: test.refused, {Jobs: bound(0)}: test.whenPaused} {
 			c := limitedSite(t, func(s *core.ClusterSpec, _, account, _ *core.Limits) {
-				s.Slurm.Strict, s.Jobs.DenyOnLimit, account.Group = test.strict, test.key, bounds
+				s.Jobs.DenyOnLimit, account.Group = test.key, bounds
 				s.QOS = []core.QOS{{Name: "q", DenyOnLimit: test.qos}, {Name: "part", DenyOnLimit: test.part}}
 				s.Partitions = []core.Partition{{Name: core.DefaultPartition, QOS: "part"}}
 			})
@@ -185,7 +183,7 @@ func TestDenyOnLimitDecidesBetweenRefusalAndWaiting(t *testing.T) {
 
 func TestDefaultTimeLimitFitsTheMinutesOfAJob(t *testing.T) {
 	c := limitedSite(t, func(s *core.ClusterSpec, qos, _, _ *core.Limits) {
-		s.Jobs.DenyOnLimit, qos.PerJob.Minutes = nil, "cpu=100"
+		s.Jobs.DenyOnLimit, qos.PerJob.Minutes = new(true), "cpu=100"
 	})
 	id := c.submit(8, func(s *core.JobSpec) { s.TimeLimit = core.Unlimited })
 	if got := c.job(id).Spec.TimeLimit; got != 12*time.Minute {

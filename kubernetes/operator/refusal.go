@@ -17,7 +17,7 @@ import (
 
 // A rejection is final, so a refusal rejects a RowelJob only if the job itself is its cause.
 
-// A cluster in strict mode refuses a job as impossible until the nodes for it have registered. These bound the wait,
+// A cluster refuses a job as impossible until the nodes for it have registered. These bound the wait,
 // from the job's creation or the operator's first submission, whichever is later.
 const (
 	tolerationDelay   = 15 * time.Second // for tainted nodes to register for its tolerations: see node.Constraint

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -108,49 +107,6 @@ func TestCallReportsAnAnswerThatItsLastRoundHasSkipped(t *testing.T) {
 	})
 	if core.CodeOf(err) != code {
 		t.Errorf("the error is %v", err)
-	}
-}
-
-type demotions struct {
-	wireconnect.UnimplementedMemberServiceHandler
-	count atomic.Int32
-}
-
-func (d *demotions) Demote(context.Context, *connect.Request[wire.DemoteMemberRequest]) (*connect.Response[wire.DemoteMemberResponse], error) {
-	d.count.Add(1)
-	return connect.NewResponse(&wire.DemoteMemberResponse{}), nil
-}
-
-// The requests are concurrent, because each closes the connection if it is idle.
-func TestRequestsThatCannotBeRepeatedOutlastAPause(t *testing.T) {
-	const callers, each = 4, 25
-	var served demotions
-	_, handler := wireconnect.NewMemberServiceHandler(&served)
-	server := httptest.NewUnstartedServer(handler)
-	server.Config.Protocols = new(http.Protocols)
-	server.Config.Protocols.SetUnencryptedHTTP2(true)
-	defer server.Close()
-	address := server.Listener.Addr().String()
-	client, err := New([]string{address, address})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	var calling sync.WaitGroup
-	for range callers {
-		calling.Go(func() {
-			for range each {
-				if err := client.DemoteMember(t.Context(), "ctl-2"); err != nil {
-					t.Error(err)
-				}
-			}
-		})
-	}
-	<-time.After(1200 * time.Millisecond) // other requests would have failed over
-	server.Start()
-	calling.Wait()
-	if got := served.count.Load(); got != callers*each {
-		t.Errorf("the controller served %d requests, want %d", got, callers*each)
 	}
 }
 

@@ -147,3 +147,5 @@ func must[T any](value T, err error) T {
 	check(err)
 	return value
 }
+
+func (noPlugins) ReadsGroups() bool { return false }
