@@ -41,9 +41,13 @@ func (noSteps) SignalStep(_ context.Context, job *core.Job, _ core.StepID, _ int
 	return core.Refuse(core.NotFound, "job_has_no_steps", job.DisplayID())
 }
 
-func (noSteps) Assignments(context.Context, []*core.Job) ([]*wire.NodeAssignment, error) { return nil, nil }
+func (noSteps) Assignments(context.Context, []*core.Job) ([]*wire.NodeAssignment, error) {
+	return nil, nil
+}
 
-func (noSteps) UsageSeries(context.Context, *core.Job) ([]*wire.UsageSeries, []string, error) { return nil, nil, nil }
+func (noSteps) UsageSeries(context.Context, *core.Job) ([]*wire.UsageSeries, []string, error) {
+	return nil, nil, nil
+}
 
 func (noSteps) Steps(context.Context, []core.JobID, core.StepKey, int) ([]core.Step, bool, error) {
 	return nil, false, nil

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state"
 )
 
@@ -74,10 +73,6 @@ func lastChange(since uint64, now *state.View) (index uint64) {
 
 // forgetSent drops what another leader has sent, and the oldest beyond the bounds. The caller holds mu.
 func (b *backlog) forgetSent(now time.Time) {
-	if !b.seen.Has(feature.MailProgress) {
-		b.batches = nil
-		return
-	}
 	b.batches = slices.DeleteFunc(b.batches, func(old *batch) bool {
 		return old.index <= b.seen.MailProgress().Index || now.Sub(old.found) > staleAfter
 	})

@@ -15,7 +15,6 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/chans"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/internal/nameservice"
 	"github.com/rowelhq/rowel/core/internal/owner"
 	"github.com/rowelhq/rowel/core/internal/program"
@@ -116,7 +115,7 @@ type queued struct {
 // KeepFrom returns the log index after which finished jobs and attempts must stay in the state, because their mail is unsent.
 // A controller that restarts finds that mail there.
 func (o *Office) KeepFrom() uint64 {
-	if !o.backlog.hasFresh(time.Now()) || !o.view().Has(feature.MailProgress) {
+	if !o.backlog.hasFresh(time.Now()) {
 		return math.MaxUint64
 	}
 	return o.view().MailProgress().Index
@@ -161,7 +160,7 @@ func (o *Office) queue(letters chan<- *queued, all []news, of *batch, now time.T
 }
 
 func (o *Office) record(ctx context.Context, progress core.RecordMail) error {
-	if o.Record == nil || !o.view().Has(feature.MailProgress) {
+	if o.Record == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, recordTimeout)

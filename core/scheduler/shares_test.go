@@ -137,9 +137,6 @@ func TestPolicyWithoutTheInputGivesEvenShares(t *testing.T) {
 	same(t, "shares", c.sharesOf(odd), " n1=5 n2=4")
 }
 
-
-
-
 func TestLimitsCountWhatAJobRequests(t *testing.T) {
 	c := newCluster(t, size(4, 0), size(4, 0))
 	c.limitDebugQOS(core.Limits{PerUser: core.Bounds{CPUs: bound(5)}})

@@ -147,8 +147,8 @@ func TestStartOfAnEarlierCycleIsAllowedWhileItStillFits(t *testing.T) {
 
 func TestOnlySomeWholeNodeJobsStartBesideSuspendedOnes(t *testing.T) {
 	for _, test := range []struct {
-		mode      string
-		want      [2]bool // of a plain and of an exclusive job
+		mode string
+		want [2]bool // of a plain and of an exclusive job
 	}{
 		{},
 		{mode: core.PreemptSuspend},

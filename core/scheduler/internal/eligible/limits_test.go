@@ -245,11 +245,11 @@ func TestExclusiveJobDrawsOnItsAllowancesForWholeNodes(t *testing.T) {
 
 func TestRoundingUpChargesEachNodeTheLargestShare(t *testing.T) {
 	for name, test := range map[string]struct {
-		threads  int
-		want     uint64
+		threads int
+		want    uint64
 	}{
-		"single threads":             {threads: 1, want: 5},
-		"whole cores":                {threads: 2, want: 6},
+		"single threads": {threads: 1, want: 5},
+		"whole cores":    {threads: 2, want: 6},
 	} {
 		s := newSite(t, 0)
 		s.threaded("n1", test.threads)
@@ -259,7 +259,6 @@ func TestRoundingUpChargesEachNodeTheLargestShare(t *testing.T) {
 		sitetest.Equal(t, name, amounts(s.update()[0].Takes), []uint64{test.want})
 	}
 }
-
 
 func TestUncountedMemoryTakesNothingOfALimit(t *testing.T) {
 	s := newSite(t, 1)

@@ -41,7 +41,7 @@ func (q *Queue) Submit(c core.SubmitJobs) (core.Submitted, error) {
 		return core.Submitted{Jobs: known.Jobs(), Duplicate: true}, nil
 	}
 	if known != nil {
-		request.IDs, request.At = known.IDs, known.At
+		*request = *known
 	}
 	if request.Count() != c.Before {
 		return core.Submitted{}, core.Refuse(core.Unavailable, "submission_interrupted")
@@ -53,7 +53,8 @@ func (q *Queue) Submit(c core.SubmitJobs) (core.Submitted, error) {
 	if known != nil {
 		q.Tables.Requests.Remove(known)
 	}
-	request.IDs, request.Incomplete = db.AppendIDs(request.IDs, ids), c.More
+	request.AddJobs(ids)
+	request.Incomplete = c.More
 	q.Tables.Requests.Put(request)
 	q.Rehash(db.OrNil(known), request)
 	return core.Submitted{Jobs: ids}, nil

@@ -14,7 +14,7 @@ func (q *Queue) WithdrawSubmission(key string) {
 	}
 	q.Tables.Requests.Remove(request)
 	q.Rehash(request, nil)
-	q.WithdrawLater(request.IDs, db.RequeuedByController)
+	q.WithdrawLater(request.IDs(), db.RequeuedByController)
 }
 
 // WithdrawLater is Withdraw for many jobs, as tasks.

@@ -9,8 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/state/internal/db"
 	"github.com/rowelhq/rowel/core/state/internal/usage"
 	"github.com/rowelhq/rowel/core/wire"
@@ -117,7 +117,7 @@ func (b *loader) addRequest(m *wire.StoredRequest) error {
 	if len(ids) == 0 {
 		return fmt.Errorf("request %.80q has no job", request.Key)
 	}
-	request.IDs = db.AppendIDs(nil, ids)
+	request.AddJobs(ids)
 	b.tables.Requests.Put(request)
 	return b.take(requestRecord, request.Key, request)
 }
