@@ -107,7 +107,7 @@ func TestSqueueDocuments(t *testing.T) {
 	if want := "---\nerrors: []\njobs:\n  -\n    job_id: \"7\"\n    state:\n      - \"RUNNING\"\n"; !strings.HasPrefix(got, want) {
 		t.Errorf("YAML:\n%s", got)
 	}
-	f.Run(t, "squeue", "--json=v0.0.38").Fails(t, 1, "unsupported data parser")
+	f.Run(t, "squeue", "--json=v0.0.38").Fails(t, 64, "unsupported data parser")
 }
 
 func TestSqueueForgetsAJobAfterMinJobAge(t *testing.T) {

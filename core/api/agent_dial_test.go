@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -111,7 +112,8 @@ func TestDroppedHandshakeMeansOverload(t *testing.T) {
 }
 
 func TestAgentBehindAProxyThatDropsTheUpgradeHearsTheRemedy(t *testing.T) {
-	proxy := fakeController(t, http.NotFound)
+	proxy := httptest.NewServer(http.NotFoundHandler())
+	defer proxy.Close()
 	stream := valueOf(AgentDialer()(t.Context(), proxy.Listener.Addr().String()))
 	if _, err := stream.Receive(); err == nil || !strings.Contains(err.Error(), "a proxy must pass the header Upgrade") {
 		t.Errorf("got %v", err)

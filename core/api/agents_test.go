@@ -43,9 +43,8 @@ func TestAgentMessagesMayNameOnlyTheCertifiedNode(t *testing.T) {
 	}
 }
 
-func TestAbortCutsAStreamThatCanBeCut(t *testing.T) {
+func TestAbortCutsAStream(t *testing.T) {
 	cut := false
-	serverStream{}.Abort()
 	serverStream{abort: func() { cut = true }}.Abort()
 	same(t, "cut", cut, true)
 }

@@ -64,6 +64,7 @@ func unserved(t testing.TB, name string, store *state.Store, apply *sync.Mutex, 
 	r.server = NewServer(Config{
 		Names: newFakeNames(), Name: name, Insecure: insecure, MaxScriptBytes: 1 << 20,
 		Replica: r, View: store.View, Agents: &r.agents, Plugins: fakePlugins{}, Members: &r.members, Snapshots: r, Cycles: fakeCycles{name},
+		Forecast: foreseen(nil),
 		Leader: func() Leader {
 			if r.leads.Load() {
 				return Leader{Self: true, Name: name}

@@ -91,6 +91,8 @@ func TestOnlyADifferenceFromTheBaselineStopsAJobThatRan(t *testing.T) {
 	}
 }
 
+const denying = "jobs { deny_on_limit = true }\n"
+
 func TestOtherChangesBindAnExemptJob(t *testing.T) {
 	const short = `max_time = "24h"` + "\n"
 	wall, both := limits(oneDay), limits(oneDay, twoCPUs)
@@ -116,9 +118,9 @@ func TestOtherChangesBindAnExemptJob(t *testing.T) {
 		"its partition is removed": {today: roster{partition: short}, changed: roster{without: "old"}},
 		"its user is removed":      {today: roster{account: wall}, changed: roster{account: wall, without: "bob"}},
 	} {
-		w := exempted(t, queueOfThree(), siteOf(t, c.today.hcl()))
+		w := exempted(t, queueOfThree(), siteOf(t, denying+c.today.hcl()))
 		expect(t, name+": the exemptions", w.exemptions.granted, map[int]exemption{1: fromLimits})
-		expect(t, name, replay(t, w, siteOf(t, c.changed.hcl())).Waits, waits{0, Refused, 5 * day})
+		expect(t, name, replay(t, w, siteOf(t, denying+c.changed.hcl())).Waits, waits{0, Refused, 5 * day})
 	}
 }
 
@@ -189,7 +191,7 @@ func TestOnlyAJobThatRanAndFitsIsExempt(t *testing.T) {
 	expect(t, "the jobs that fit no nodes", w.exemptions.unfit, map[int]bool{1: true})
 	expect(t, "the description", w.Exemptions(), []uint64{2 << 16, 4<<16 | uint64(fromTimeLimit)})
 	got := replay(t, w, site)
-	expect(t, "the waits", got.Waits, waits{Refused, NeverStarted, 0, 0, 0})
+	expect(t, "the waits", got.Waits, waits{Refused, Refused, 0, 0, 0})
 	expect(t, "a lost job is widened", w.ExemptLost(got), false)
 }
 

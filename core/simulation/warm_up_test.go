@@ -12,7 +12,7 @@ func TestChangeLeavesTheJobsOfTheStartRunning(t *testing.T) {
 	for name, changed := range map[string]string{
 		"lower maximum": mainPartition(both+"\n"+`max_time = "4h"`) + block(`qos "normal"`),
 		"fewer jobs":    mainPartition(both) + block(`qos "normal"`, limits("per_user { jobs = 1 }")),
-		"shorter QOS":   mainPartition(both) + block(`qos "normal"`, limits(`per_job { wall = "4h" }`)),
+		"shorter QOS":   mainPartition(both) + block(`qos "normal"`, "deny_on_limit = true", limits(`per_job { wall = "4h" }`)),
 		"moved node":    mainPartition(`nodes = "n1"`) + block(`partition "new"`, `nodes = "n2"`) + block(`qos "normal"`),
 	} {
 		running := func(node string, run time.Duration) testJob {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // busyWithBills adds what the sixth format brought: bills of who runs something, and of who
@@ -49,13 +50,13 @@ func (r *replica) costs() map[cluster.Payer]uint64 {
 func TestJobsCostTheirPayersWhatTheyHoldWhileTheyHoldIt(t *testing.T) {
 	r := newReplica(t)
 	r.addNode("n1", 8, 0)
-	r.runFor("eve", "", "n1") // before anybody is billed
+	r.runFor("eve", "", "n1") // before there is a specification
 	r.bill(func(s *core.ClusterSpec) { s.Priority.HalfLife = core.Duration(core.MaxTimeLimit) })
 	first, second := r.runFor("ann", "x", "n1"), r.runFor("ann", "y", "n1")
 	r.now = r.now.Add(100 * time.Second)
 	r.report(first, core.JobCompleted)
 	r.now = r.now.Add(100 * time.Second)
-	want(t, "costs", r.costs(), map[cluster.Payer]uint64{{User: "ann"}: 103 + 201, {User: "eve"}: 205})
+	want(t, "costs", r.costs(), map[cluster.Payer]uint64{{User: "ann"}: 103 + 201, {User: "eve"}: 206})
 	r.report(second, core.JobFailed)
 	r.now = r.now.Add(time.Hour)
 	if got := r.costs()[cluster.Payer{User: "ann"}]; got != 305 {
@@ -79,8 +80,8 @@ func TestBillsGoOnUnderAnotherSpecification(t *testing.T) {
 	want(t, "costs after sixty half-lives", r.costs(), map[cluster.Payer]uint64{})
 }
 
-func TestNobodyIsBilledBeforeALeaderSaysSo(t *testing.T) {
-	r := newReplica(t)
+func TestNobodyIsBilledBeforeALeaderSaysSoBelowLevel10(t *testing.T) {
+	r := atLevel(feature.Served, newReplica(t))
 	r.addNode("n1", 8, 0)
 	r.specify(func(s *core.ClusterSpec) { s.Priority.FairShare = 1000 })
 	r.runFor("ann", "", "n1")

@@ -141,11 +141,11 @@ func TestWallBudgetOfAnyHolderBoundsTheTimeLimit(t *testing.T) {
 			qos.DenyOnLimit = new(true)
 			[]*core.Limits{&qos.Limits, account, member}[holder].Budget = "wall=50"
 		})
-		r.specify(func(s *core.ClusterSpec) { s.Jobs.DenyOnLimit = new(true) })
 		id := r.submit(job(func(s *core.JobSpec) { s.TimeLimit = core.Unlimited }))[0]
 		spec := *r.View().Job(id).Spec
 		want(t, "the default", spec.TimeLimit, 50*time.Minute)
 		spec.TimeLimit = time.Hour
+		spec.SetOmitted(0)
 		want(t, "a longer job", core.KindOf(r.View().Rules().Class(cluster.KeyOf(&spec)).Admit(&spec)), core.Denied)
 	}
 }

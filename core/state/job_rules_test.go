@@ -54,7 +54,8 @@ func TestRequeueOfAnUnfinishedArrayIncludesFinishedElements(t *testing.T) {
 		{10, false, nil, core.JobPending},
 		{10, false, new(false), core.JobPending},
 	} {
-		r := atLevel(test.level, retiringReplica(t))
+		r := atLevel(test.level, newReplica(t))
+		r.addNode("n1", 8, 0)
 		r.specify(func(s *core.ClusterSpec) { s.Slurm.Strict, s.Jobs.RequeueFinishedElements = test.strict, test.key })
 		id := r.submit(job(array(t, "0-1")))[0]
 		first := r.mustStart(id, "n1")

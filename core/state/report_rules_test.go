@@ -246,7 +246,7 @@ func TestResetOfUsageChangesOnlyWhatItNames(t *testing.T) {
 		want(t, "events", kinds(r.eventsOf(func() { r.accepted(c) })), "usage_reset")
 		want(t, fmt.Sprint(c), r.costs(), map[cluster.Payer]uint64{{Account: "lab", User: "ann"}: cost})
 	}
-	r := newReplica(t)
+	r := atLevel(feature.Served, newReplica(t)) // which bills nobody at first
 	r.refused(core.Invalid, core.ResetUsage{Seconds: "="})
 	r.refused(core.Invalid, core.ImportUsage{Budgets: []core.ImportedBudget{{Holder: "a", Seconds: "="}}})
 	imported := core.ImportUsage{Budgets: []core.ImportedBudget{{Holder: "a", Seconds: "cpu=1"}, {Holder: "b"}, {Seconds: "cpu=1"}}}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
@@ -90,7 +91,8 @@ func TestUpgradeKeepsTheRecordOfEdits(t *testing.T) {
 	}
 	want(t, "edited", edited, []string{"partition extra"})
 	spec, _ := r.View().Spec()
-	want(t, "the edited partition", spec.Partitions[1].Jobs, core.JobRules{CPUsPerGPU: 2})
+	at := slices.IndexFunc(spec.Partitions, func(p core.Partition) bool { return p.Name == "extra" })
+	want(t, "the edited partition", spec.Partitions[at].Jobs, core.JobRules{CPUsPerGPU: 2})
 	want(t, "other keys", retiredBlocks(spec), core.ClusterSpec{})
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // Scratch is a state for simulations, used by one goroutine. It applies commands as a Store does, but in place,
-// without a digest and without a backlog.
+// without a digest and without a backlog. It bills no job until a specification asks for that.
 type Scratch struct {
 	view    *View
 	hasher  db.Hasher

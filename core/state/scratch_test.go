@@ -17,6 +17,9 @@ func TestScratchAgreesWithStore(t *testing.T) {
 	at := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 	for index := uint64(1); index <= 2000; index++ {
 		data := encode(t, r.command(t, store.View()))
+		if index == 1 {
+			data = encode(t, core.ReplaceSpec{By: "root", Bills: true, Spec: core.ClusterSpec{Licenses: "spare:1"}})
+		}
 		at = at.Add(time.Minute)
 		want, err := store.Apply(index, at, data)
 		must(err)

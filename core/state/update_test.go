@@ -65,7 +65,7 @@ func TestUpdateSetsEachField(t *testing.T) {
 	r.updateAs(nil, id, core.JobChanges{Name: new("next")})
 	spec := r.View().Job(id).Spec
 	want(t, "fields", []any{spec.CPUsPerTask, spec.NoRequeue, spec.On().MinTime, spec.On().EvenShares}, []any{uint32(3), true, time.Minute, true})
-	want(t, "omitted", spec.From().Omitted, 0)
+	want(t, "omitted", spec.From().Omitted, core.OmittedWallLimits) // an operator has set the limit
 	reserved := job()
 	reserved.SetOmitted(core.OmittedReservation)
 	want(t, "a named reservation", queue.Updated(&core.UpdateJobs{Changes: core.JobChanges{Reservation: new("a")}}, &reserved).From().Omitted, 0)

@@ -3432,7 +3432,7 @@ type PrioritiesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Jobs          []*JobPriority         `protobuf:"bytes,1,rep,name=jobs,proto3" json:"jobs,omitempty"`                                     // in queue order
 	Weights       *Factors               `protobuf:"bytes,2,opt,name=weights,proto3" json:"weights,omitempty"`                               // maximum contribution of each factor
-	AsInSlurm     bool                   `protobuf:"varint,3,opt,name=as_in_slurm,json=asInSlurm,proto3" json:"as_in_slurm,omitempty"`       // sprio omits the base and ineligible jobs: the cluster entered strict mode at feature level 6 or later
+	AsInSlurm     bool                   `protobuf:"varint,3,opt,name=as_in_slurm,json=asInSlurm,proto3" json:"as_in_slurm,omitempty"`       // sprio omits the base and ineligible jobs; always true
 	Reordered     bool                   `protobuf:"varint,4,opt,name=reordered,proto3" json:"reordered,omitempty"`                          // a rule or a policy gives other priorities than the factors do
 	UnknownOrder  string                 `protobuf:"bytes,5,opt,name=unknown_order,json=unknownOrder,proto3" json:"unknown_order,omitempty"` // as in ListJobsResponse
 	unknownFields protoimpl.UnknownFields

@@ -669,7 +669,7 @@ type Share struct {
 	Simulated        bool                   `protobuf:"varint,8,opt,name=simulated,proto3" json:"simulated,omitempty"`                                          // cpus come from a sysfs tree that is not this machine's: nothing is bound
 	GpuVendors       []string               `protobuf:"bytes,9,rep,name=gpu_vendors,json=gpuVendors,proto3" json:"gpu_vendors,omitempty"`                       // of the node's GPUs; none: unknown
 	DeniedDevices    []string               `protobuf:"bytes,10,rep,name=denied_devices,json=deniedDevices,proto3" json:"denied_devices,omitempty"`             // MAJOR:MINOR of the character devices that the job's cgroup blocks
-	Strict           bool                   `protobuf:"varint,11,opt,name=strict,proto3" json:"strict,omitempty"`                                               // the specification's slurm.strict
+	Strict           bool                   `protobuf:"varint,11,opt,name=strict,proto3" json:"strict,omitempty"`                                               // always true
 	Isolated         bool                   `protobuf:"varint,12,opt,name=isolated,proto3" json:"isolated,omitempty"`                                           // the job can open only its own GPUs, which its libraries therefore number from 0
 	DefaultMemoryMib uint64                 `protobuf:"varint,13,opt,name=default_memory_mib,json=defaultMemoryMib,proto3" json:"default_memory_mib,omitempty"` // limit of a job that asked for no memory; 0: none
 	Remote           bool                   `protobuf:"varint,14,opt,name=remote,proto3" json:"remote,omitempty"`                                               // another node is the job's first, so the job may finish before this node learns of it

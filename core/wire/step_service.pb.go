@@ -233,7 +233,7 @@ type ListStepsResponse struct {
 	Steps            []*StepRecord          `protobuf:"bytes,1,rep,name=steps,proto3" json:"steps,omitempty"`                                               // of all attempts, by job, attempt and step
 	Next             *StepPosition          `protobuf:"bytes,2,opt,name=next,proto3" json:"next,omitempty"`                                                 // not set: the list is complete
 	UnreachableNodes []string               `protobuf:"bytes,3,rep,name=unreachable_nodes,json=unreachableNodes,proto3" json:"unreachable_nodes,omitempty"` // did not answer, so running steps of their jobs are missing
-	Strict           bool                   `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`                                            // the specification sets slurm.strict
+	Strict           bool                   `protobuf:"varint,4,opt,name=strict,proto3" json:"strict,omitempty"`                                            // always true
 	Assignments      []*NodeAssignment      `protobuf:"bytes,5,rep,name=assignments,proto3" json:"assignments,omitempty"`                                   // of the nodes that answered
 	UsageSeries      []*UsageSeries         `protobuf:"bytes,6,rep,name=usage_series,json=usageSeries,proto3" json:"usage_series,omitempty"`                // of those among the job's first 32 nodes that have samples
 	unknownFields    protoimpl.UnknownFields

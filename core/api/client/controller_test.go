@@ -15,6 +15,7 @@ import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
+	"github.com/rowelhq/rowel/core/cluster"
 	"github.com/rowelhq/rowel/core/pki"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
@@ -39,7 +40,7 @@ func start(c *controller) *controller {
 	}
 	server := api.NewServer(api.Config{
 		Name: "ctl-1", Insecure: c.credentials == nil, Credentials: c.credentials, MaxScriptBytes: 1 << 20,
-		Replica: c, View: c.store.View, Plugins: noPlugins{}, Logger: hclog.NewNullLogger(),
+		Replica: c, View: c.store.View, Plugins: noPlugins{}, Forecast: noOrder{}, Logger: hclog.NewNullLogger(),
 		Leader:   func() api.Leader { return api.Leader{Self: !c.deposed.Load()} },
 		Admit:    func() error { return nil },
 		Refuse:   func(string) error { return nil },
@@ -149,3 +150,10 @@ func must[T any](value T, err error) T {
 }
 
 func (noPlugins) ReadsGroups() bool { return false }
+
+// noOrder is a scheduler without plugins.
+type noOrder struct{ api.Forecast }
+
+func (noOrder) Site() (none cluster.Site) { return none }
+
+func (noOrder) UnknownOrder(...string) string { return "" }

@@ -79,8 +79,7 @@ type PriorityReport struct {
 	Jobs    []JobPriority
 	Weights cluster.Factors
 
-	// AsInSlurm says to omit the base priority and ineligible jobs. It is set in strict mode, unless the cluster entered
-	// that below feature level 6: its scripts may rely on the earlier output.
+	// AsInSlurm says to omit the base priority and ineligible jobs. It is always true from feature level 10.
 	AsInSlurm bool
 
 	Reordered    bool   // a rule or a policy gives other priorities than the factors do

@@ -25,7 +25,7 @@ type StepFilter struct {
 type StepList struct {
 	Steps            []core.Step // of all attempts, sorted by key
 	UnreachableNodes []string    // did not answer, so running steps of their jobs are missing
-	Strict           bool        // the specification sets slurm.strict
+	Strict           bool        // always true from feature level 10
 }
 
 // Steps returns the steps of jobs.

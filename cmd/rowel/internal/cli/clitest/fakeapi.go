@@ -1,6 +1,7 @@
 package clitest
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"net/http"
@@ -10,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"connectrpc.com/connect"
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rowelhq/rowel/core"
@@ -79,6 +81,7 @@ func (p Program) NewFakeAPI(t *testing.T) *FakeAPI {
 	mux.Handle(wireconnect.NewPluginServiceHandler(fakePlugins{FakeAPI: f}))
 	mux.Handle(wireconnect.NewCycleServiceHandler(fakeCycles{FakeAPI: f}))
 	mux.Handle(wireconnect.NewSpecServiceHandler(fakeSpec{FakeAPI: f}))
+	mux.Handle(wireconnect.NewStepServiceHandler(noSteps{}))
 	server := httptest.NewUnstartedServer(withoutIdempotencyKeys(mux))
 	server.Config.Protocols = new(http.Protocols)
 	server.Config.Protocols.SetUnencryptedHTTP2(true)
@@ -86,6 +89,15 @@ func (p Program) NewFakeAPI(t *testing.T) *FakeAPI {
 	t.Cleanup(server.Close)
 	f.Address = strings.TrimPrefix(server.URL, "http://")
 	return f
+}
+
+// noSteps is the service of a cluster whose jobs have no steps.
+type noSteps struct {
+	wireconnect.UnimplementedStepServiceHandler
+}
+
+func (noSteps) List(context.Context, *connect.Request[wire.ListStepsRequest]) (*connect.Response[wire.ListStepsResponse], error) {
+	return connect.NewResponse(&wire.ListStepsResponse{}), nil
 }
 
 // withoutIdempotencyKeys removes the key from the content type of a write, as a controller does.

@@ -169,7 +169,7 @@ func argumentValues(app *cli.App, command *cli.Command) []string {
 func flagNames(flags []cli.Flag) []string {
 	var names []string
 	for _, f := range flags {
-		if _, refused := f.(*refusedFlag); !refused {
+		if isShown(f) {
 			names = append(names, "--"+f.Names()[0])
 		}
 	}

@@ -156,10 +156,17 @@ func writeCommandList(b *strings.Builder, commands []*cli.Command) {
 	}
 }
 
+// isShown reports whether the help and the completion offer a flag.
+func isShown(f cli.Flag) bool {
+	_, isRefused := f.(*refusedFlag)
+	visible, mayHide := f.(cli.VisibleFlag)
+	return !isRefused && (!mayHide || visible.IsVisible())
+}
+
 func writeFlags(b *strings.Builder, flags []cli.Flag) {
 	for _, f := range flags {
 		documented, ok := f.(cli.DocGenerationFlag)
-		if _, refused := f.(*refusedFlag); refused || !ok {
+		if !ok || !isShown(f) {
 			continue
 		}
 		names := f.Names()

@@ -332,7 +332,7 @@ func TestRecordOutranksTheConfiguration(t *testing.T) {
 			name: "outage under another job than in the record", jobs: "ann 0 1000 -n8\nann 1 50 -n8", waits: "1:0 2:999",
 			assessment: `"outages": [{"node": "n1", "start": "@500", "end": "@600", "down": true}]`,
 		},
-		{name: "job that fits no nodes", jobs: "ann 0 100 -n9\nann 1 50 -n8", waits: "1:- 2:0", says: "1 job never started"},
+		{name: "job that fits no nodes", jobs: "ann 0 100 -n9\nann 1 50 -n8", waits: "1:- 2:0", says: "1 submission refused"},
 	} {
 		t.Run(c.name, c.run)
 	}

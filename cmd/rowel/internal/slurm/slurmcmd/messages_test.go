@@ -14,19 +14,24 @@ import (
 
 // The recording submission-messages covers the refusals that need no accounts.
 func TestRefusalsHaveSlurmsNames(t *testing.T) {
-	for text, want := range map[string]string{
-		`account "x" does not exist; use --account with one of: lab`:              "Invalid account or",
-		`user ann is not a member of account "x"; the user's accounts: lab`:       "Invalid account or",
-		"partition main does not allow account lab":                               "Invalid account or",
-		"account lab is not allowed to use QOS fast; allowed: normal":             "Invalid qos",
-		"partition main has a maximum time limit of 1h: request less with --time": "Requested time limit",
-		"QOS fast has a maximum time limit of 1h: request less with --time":       "Job violates",
-		"partition main allows at most 2 nodes per job, not 3":                    "Node count",
-		"QOS fast allows at most 2 nodes per job, not 3":                          "Job violates",
-		"no jobs on Sundays": "Unspecified error",
+	refuse := func(code core.Code, operands ...any) error { return core.Refuse(core.Denied, code, operands...) }
+	for _, c := range []struct {
+		err  error
+		want string
+	}{
+		{refuse("account_not_found", "x", "lab"), "Invalid account or"},
+		{refuse("user_not_in_account", "ann", "x", "lab"), "Invalid account or"},
+		{refuse("partition_lacks_account", "main", "lab", "x"), "Invalid account or"},
+		{refuse("qos_denied_to_account", "lab", "fast", "normal"), "Invalid qos"},
+		{refuse("partition_time_limit", "main", "1h"), "Requested time limit"},
+		{refuse("job_time_limit", "QOS fast", "1h"), "Job violates"},
+		{refuse("partition_max_nodes", "main", 2, 3), "Node count"},
+		{refuse("job_size_limit", "QOS fast", 2, "nodes", 3), "Job violates"},
+		{errors.New("no jobs on Sundays"), "Unspecified error"},
 	} {
-		f := &command.Failure{Err: slurmcli.SubmissionError{Err: errors.New(text)}, Text: "rowel: " + text + "\n"}
-		want = "sbatch: error: " + text + "\nsbatch: error: Batch job submission failed: " + want
+		text := c.err.Error()
+		f := &command.Failure{Err: slurmcli.SubmissionError{Err: c.err}, Text: "rowel: " + text + "\n"}
+		want := "sbatch: error: " + text + "\nsbatch: error: Batch job submission failed: " + c.want
 		if got := slurmText([]string{"sbatch"}, f); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}

@@ -1,7 +1,6 @@
 package slurmerr
 
 import (
-	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -37,7 +36,7 @@ func TestEveryCodeHasASlurmErrorOrIsListedAsNone(t *testing.T) {
 	}
 }
 
-func TestRefusalsHaveSlurmsNumbersWithAndWithoutACode(t *testing.T) {
+func TestRefusalsHaveSlurmsNumbers(t *testing.T) {
 	const kind = core.Invalid
 	for _, c := range []struct {
 		err         error
@@ -58,10 +57,8 @@ func TestRefusalsHaveSlurmsNumbersWithAndWithoutACode(t *testing.T) {
 		{core.Refuse(kind, "partition_in_use", "main", 3), 2075, 2075},
 		{core.Refuse(kind, "admission_rejected", "site", `partition "x" does not exist; this cluster has: a`), 0, 0},
 	} {
-		for _, err := range []error{c.err, errors.New(core.MessageOf(c.err).SentenceAt(5))} { // the second from release 0.3.0
-			if job, update := Of(err).Number, OfUpdate(err).Number; job != c.job || update != c.update {
-				t.Errorf("%v: %d for a job and %d for an update, want %d and %d", err, job, update, c.job, c.update)
-			}
+		if job, update := Of(c.err).Number, OfUpdate(c.err).Number; job != c.job || update != c.update {
+			t.Errorf("%v: %d for a job and %d for an update, want %d and %d", c.err, job, update, c.job, c.update)
 		}
 	}
 }
