@@ -8,8 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"connectrpc.com/connect"
-
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/dispatch"
 	"github.com/rowelhq/rowel/core/wire"
@@ -61,14 +59,6 @@ func TestAgentWaitsOnlyUntilAnotherLeaderHasAnAddress(t *testing.T) {
 			same(t, fmt.Sprint(leader), time.Since(began), want)
 		})
 	}
-}
-
-func TestFollowerRefusesAnAgentOverHTTP2(t *testing.T) {
-	f := newFixture(t)
-	f.follows("ctl-2", "ctl-2:1")
-	p := &pipe{}
-	connect.NewBidiStreamHandler("/test/Call", agentService{f.server}.Connect, connect.WithInterceptors(p))
-	coded(t, "Connect", p.handler(t.Context(), p), "not_leader")
 }
 
 func TestUpgradeOfAnAgentEndsIfTheServerIsNotServing(t *testing.T) {

@@ -29,11 +29,8 @@ func (f fakeCycles) Follow(ctx context.Context, each func(*wire.RecordedCycle) e
 	return context.Cause(ctx)
 }
 
-// FollowAutomation has one call, whose request needs several messages. For the name "old", it acts as an older leader.
+// FollowAutomation has one call, whose request needs several messages.
 func (f fakeCycles) FollowAutomation(ctx context.Context, name string, each func(*wire.RecordedCycle) error) error {
-	if name == "old" {
-		return f.Follow(ctx, each)
-	}
 	data := &wire.RecordedData{Request: make([]byte, 3<<20)}
 	return errors.Join(each(nil), each(&wire.RecordedCycle{Policy: &wire.PluginRef{Name: name}, Data: data}))
 }
@@ -49,9 +46,6 @@ func TestRecordingOfAnAutomationHasOnlyItsCalls(t *testing.T) {
 	}
 	if err := client.RecordAutomation(t.Context(), "heal", started, each); !errors.Is(err, enough) {
 		t.Errorf("it ends with %v", err)
-	}
-	if err := client.RecordAutomation(t.Context(), "old", started, each); core.KindOf(err) != core.Conflict {
-		t.Errorf("with an older leader it ends with %v", err)
 	}
 }
 

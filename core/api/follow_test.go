@@ -95,7 +95,7 @@ func TestDiscardedStreamHidesNoErrorOfTheOther(t *testing.T) {
 	_, err := followScripted(t, wire.OutputStream_OUTPUT_STREAM_UNSPECIFIED, func(r *replica, job *core.Job, which wire.OutputStream) (string, error) {
 		if which != onlyStdout {
 			close(discarded)
-			return "", core.Errorf(core.NotFound, "/dev/null is not a regular file: the job's output was not stored")
+			return "", core.Refuse(core.NotFound, "output_not_stored", "/dev/null")
 		}
 		<-discarded
 		r.end(job.ID, 0)

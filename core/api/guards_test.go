@@ -62,20 +62,17 @@ func TestClaimedGroupsAreDroppedForAUserInNone(t *testing.T) {
 	}
 }
 
-func TestTimeLimitsAreRoundedUnderSlurmsRulesOnly(t *testing.T) {
+func TestTimeLimitsAreRoundedUnlessAProgramSetsThem(t *testing.T) {
 	for name, c := range map[string]struct {
-		slurm       bool
 		options     []string
 		limit, want time.Duration
 	}{
-		"seconds":           {true, []string{"time"}, 61 * time.Second, 2 * time.Minute},
-		"whole minutes":     {true, []string{"time"}, time.Minute, time.Minute},
-		"no limit":          {true, []string{}, core.Unlimited, core.Unlimited},
-		"Rowel's own rules": {false, []string{"time"}, time.Second, time.Second},
-		"a program's exact": {true, nil, time.Second, time.Second},
+		"seconds":           {[]string{"time"}, 61 * time.Second, 2 * time.Minute},
+		"whole minutes":     {[]string{"time"}, time.Minute, time.Minute},
+		"no limit":          {[]string{}, core.Unlimited, core.Unlimited},
+		"a program's exact": {nil, time.Second, time.Second},
 	} {
 		r, _ := populated(t, "")
-		r.respecify(func(s *core.ClusterSpec) { s.Jobs.SlurmTimeLimits = &c.slurm })
 		job := sleepJob(ownerUID)
 		job.Options, job.Spec.TimeLimit = c.options, c.limit
 		if r.drafterAs(identity{}).normalizeJob(&job); job.Spec.TimeLimit != c.want {

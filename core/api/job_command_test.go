@@ -39,7 +39,9 @@ func TestTestOfASubmissionForecastsOneJobAndQueuesNothing(t *testing.T) {
 func TestSubmissionIsRefusedByTheFirstCheckThatFails(t *testing.T) {
 	f := newFixture(t)
 	f.register("n1")
-	f.respecify(func(s *core.ClusterSpec) { s.Accounts[0].Limits.PerJob.CPUs = new(uint32(2)) })
+	f.respecify(func(s *core.ClusterSpec) {
+		s.Accounts[0].Limits.PerJob.CPUs, s.Jobs.DenyOnLimit = new(uint32(2)), new(true)
+	})
 	f.refuse = refusing[core.SubmitJobs]
 	submit := func(q *wire.SubmitRequest) error { return errOf(ask(asAlice, jobService{f.server}.Submit, q)) }
 	position := func(err error) core.Code { return core.MessageOf(err).Code() }

@@ -9,12 +9,11 @@ import (
 	"github.com/rowelhq/rowel/core"
 	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/internal/admit"
-	"github.com/rowelhq/rowel/core/wire"
 )
 
 func TestHeterogeneousJobNeedsANodeForEachComponent(t *testing.T) {
 	r := alone(t, false)
-	r.store.Reach(wire.FeatureLevel)
+	r.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Jobs: core.JobRules{RefuseInfeasible: new(false)}}})
 	if _, err := r.Propose(t.Context(), core.RegisterNode{Name: "n1", Agent: "a", Capacity: core.Resources{CPUs: 64}}); err != nil {
 		t.Fatal(err)
 	}
@@ -32,6 +31,7 @@ func TestHeterogeneousJobNeedsANodeForEachComponent(t *testing.T) {
 
 func TestComponentsAreCountedTogetherOnlyOnTheSameNodes(t *testing.T) {
 	f := newFixture(t)
+	f.respecify(func(s *core.ClusterSpec) { s.Jobs.RefuseInfeasible = new(false) })
 	f.register("n1")
 	finish := func(jobs []core.Submission) ([]string, error) {
 		return admit.FinishComponents(f.drafterAs(asAlice).view, jobs, nil)

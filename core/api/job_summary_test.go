@@ -47,7 +47,7 @@ func TestJobSummariesLackOnlyWhatIsDocumented(t *testing.T) {
 		want := wire.FromJob(job)
 		if spec := want.Spec; job.State == core.JobPending {
 			want.Message, want.Coded, want.ModifyIndex = "", nil, 0
-			spec.Comment, spec.WorkDir, spec.Output, spec.Error, spec.Terms = "", "", "", "", nil
+			spec.Comment, spec.WorkDir, spec.Output, spec.Error, spec.Terms, spec.Omitted = "", "", "", "", nil, 0
 		}
 		if diff := cmp.Diff(want, wire.FromJob(summaries[i]), protocmp.Transform()); diff != "" {
 			t.Errorf("row %d: %s", i, diff)

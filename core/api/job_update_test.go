@@ -22,7 +22,9 @@ func TestUpdatePassesTheChecksOfWhatItChanges(t *testing.T) {
 	reject := func(f *fixture) { f.admitWith(func(*core.Submission) error { return rejection }) }
 	refusing := func(f *fixture) { f.respecify(func(s *core.ClusterSpec) { s.Jobs.RefuseInfeasible = new(true) }) }
 	limited := func(f *fixture) {
-		f.respecify(func(s *core.ClusterSpec) { s.Accounts[0].Limits.PerJob.CPUs = new(uint32(2)) })
+		f.respecify(func(s *core.ClusterSpec) {
+			s.Accounts[0].Limits.PerJob.CPUs, s.Jobs.DenyOnLimit = new(uint32(2)), new(true)
+		})
 	}
 	nothing, plain := func(*fixture) {}, func(*core.JobSpec) {}
 	exclusive, huge := func(s *core.JobSpec) { s.Exclusive = true }, func(s *core.JobSpec) { s.CPUsPerTask = 99 }

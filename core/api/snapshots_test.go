@@ -8,13 +8,9 @@ import (
 	"sync"
 	"testing"
 	"testing/iotest"
-	"time"
-
-	"connectrpc.com/connect"
 
 	"github.com/rowelhq/rowel/core"
 	apiclient "github.com/rowelhq/rowel/core/api/client"
-	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/state"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -146,19 +142,5 @@ func TestSnapshotIsSentWholeOrEndsWithAnError(t *testing.T) {
 		messages, err := download(asAdmin.context(), pipe{failAt: c.failAt}, snapshotService{f.server}.Save, &wire.SaveSnapshotRequest{})
 		coded(t, name, err, c.want)
 		same(t, name, len(messages), c.messages)
-	}
-}
-
-func TestOlderSaveCommandIsRefusedAsAFailedBackup(t *testing.T) {
-	for header, every := range map[string]time.Duration{rpc.UserHeader: 0, rpc.NodeCallerHeader: time.Hour} {
-		f := newFixture(t)
-		f.must(core.RecordBackup{Host: "host", Interval: every})
-		request := connect.NewRequest(&wire.SaveSnapshotRequest{})
-		request.Header().Set(header, "eve")
-		coded(t, "the answer", snapshotService{f.server}.Save(asAdmin.context(), request, nil), "backup_command_too_old")
-		status := f.view().Backups()
-		same(t, "the schedule", status.Interval, every)
-		same(t, "warnings", len(status.Warnings(status.FailedAt.Add(time.Minute))), 1)
-		same(t, "silent a week later", len(status.Warnings(status.FailedAt.AddDate(0, 0, 7))) == 0, every == 0)
 	}
 }

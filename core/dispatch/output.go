@@ -112,7 +112,7 @@ func (s *session) pass(ctx context.Context, reader *reader, ask *wire.ReadOutput
 				ask.Offset, ask.Tail = chunk.GetOffset()+uint64(len(chunk.GetData())), 0
 			}
 			if chunk.GetError() != "" {
-				return false, core.Refuse(core.NotFound, "in_node", s.node, core.Text(chunk.GetError()))
+				return false, core.Refuse(core.NotFound, "in_node", s.node, agentError(core.NotFound, chunk.GetError()))
 			}
 			if chunk.GetDone() {
 				return true, nil

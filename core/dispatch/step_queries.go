@@ -72,7 +72,7 @@ func (s *session) takeStepAnswer(m *wire.StepAnswer) {
 	answer := stepAnswer{steps: s.toSteps(query.job, m.GetSteps()), assignment: m.GetAssignment(), usage: m.GetUsageSeries()}
 	answer.waits, answer.failure = m.GetWaits(), s.toFailure(wire.ToFailure(m.GetFailure()))
 	if text := m.GetError(); text != "" {
-		answer.err = core.Errorf(core.Conflict, "%s", cut(text, core.MaxCommentBytes))
+		answer.err = agentError(core.Conflict, cut(text, core.MaxCommentBytes))
 	} else if query.changes && !m.GetApplied() {
 		answer.err = core.Refuse(core.Conflict, "step_request_impossible", query.job.DisplayID())
 	}

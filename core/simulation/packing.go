@@ -65,7 +65,8 @@ func Pack(ctx context.Context, trace *Trace, config Config) (*PackingResult, err
 	if config.Operations != nil {
 		return nil, core.Errorf(core.Invalid, "a packing test has no automations, faults, checkpoints or preemption: remove those options")
 	}
-	config.Spec = &core.ClusterSpec{} // in which no policy preempts
+	// No policy preempts in this specification, and a job that fits no node gets its cycle.
+	config.Spec = &core.ClusterSpec{Jobs: core.JobRules{RefuseInfeasible: new(false)}}
 	s, err := begin(trace.Workload(config.Nodes, nil), config)
 	if err != nil {
 		return nil, err

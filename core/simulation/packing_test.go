@@ -23,7 +23,7 @@ func TestPackingDropsAJobThatDoesNotStartOnArrival(t *testing.T) {
 		job(1, 1, 1, "gpu:2"),
 	}}
 	var heard []int
-	site := siteOf(t, "jobs { refuse_infeasible = false }\n")
+	site := siteOf(t, "")
 	site.Nodes[0].Capacity.Gres = "gpu:2"
 	site.Progress = func(jobs int) { heard = append(heard, jobs) }
 	got, err := Pack(t.Context(), trace, site)

@@ -17,6 +17,7 @@ partition "main" { default = true }
 partition "long" {}
 qos "high" {}
 qos "tiny" {
+  deny_on_limit = true
   limits {
     per_job { cpus = 1 }
   }
@@ -111,7 +112,7 @@ func (c *cluster) checkRandomAdmissions(t *testing.T) {
 		}
 		s.Partition, s.Terms.Partitions = core.SplitPartitions(*pick("main", "long", "main,long", "long,main"))
 		submitted, err := c.client.Submit(t.Context(), api.NewRequestKey(), []core.Submission{job})
-		if core.KindOf(err) == core.Denied {
+		if core.KindOf(err) == core.Denied || strings.HasPrefix(string(core.CodeOf(err)), "infeasible_") {
 			continue
 		} else if err != nil {
 			t.Fatal(err)

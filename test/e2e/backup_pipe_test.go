@@ -74,7 +74,7 @@ func TestRestoreShowsTheSpecificationAndCanTakeTheHistoryAlone(t *testing.T) {
 		_, _, code := cli(t, c, "", "backup", "restore", "--only-history", "b.backup")
 		return code == 0
 	})
-	got := c.rowel("sacct", "-XnP", "--format=JobName,State") + c.rowel("export")
+	got := c.rowel("sacct", "-XnP", "--format=JobName,State") + c.rowel("squeue", "-ho", "%j|%T") + c.rowel("export")
 	if !strings.Contains(got, "old|CANCELLED") || !strings.Contains(got, "new|PENDING") || !strings.Contains(got, "ann") {
 		t.Errorf("after the restore:\n%s", got)
 	}

@@ -127,7 +127,7 @@ func TestPlacementOnTwoSockets(t *testing.T) {
 		{"--gpus=2 --ntasks-per-gpu=2", "srun $gpus", "0: 0|1: 0|2: 1|3: 1"},
 		{"-n2 --gres=gpu:2 --gpus-per-node=2 --gpu-bind=map_gpu:1,0", "srun $gpus", "0: 1|1: 0"},
 		{"-n2 --gres=gpu:2", "srun --tres-bind=gres/gpu:per_task:1 $gpus", "0: 0|1: 1"},
-		{"--gres=gpu:2", "srun --gres=none $gpus; env | grep -c ROCR", "0|0:"},
+		{"--gres=gpu:2", "srun --gres=none $gpus; env | grep -c ROCR", "0|0: "},
 		{"--gres=gpu:2", "CUDA_VISIBLE_DEVICES=1 srun $gpus; CUDA_VISIBLE_DEVICES=3 srun $gpus", "0: 0,1|0: 0,1"},
 	})
 }

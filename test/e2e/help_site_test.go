@@ -48,9 +48,9 @@ mkdir -p backup tmp root usr/local/bin mnt/backup examples
 cp "$repository/examples/hello.sh" examples/
 cp "$certificates"/{ca.pem,ann.pem,ann.key} .
 cp etc/rowel/config.hcl .
-cp strict.wasm strict-2.wasm
-sha256sum strict.wasm > strict.wasm.sha256
-echo '{}' | tee strict.json backfill.json > patience.json
+cp mypolicy.wasm mypolicy-2.wasm
+sha256sum mypolicy.wasm > mypolicy.wasm.sha256
+echo '{}' | tee mypolicy.json backfill.json > patience.json
 echo 'test:' > Makefile
 echo '#!/bin/sh' > train.sh
 printf '; MaxProcs: 4\n1 0 0 60 1 -1 -1 1 100 -1 1 1 1 -1 1 -1 -1 -1\n' | gzip > CTC-SP2-1996-3.1-cln.swf.gz
@@ -91,15 +91,15 @@ func newExampleSite(t *testing.T) *exampleSite {
 		command(t, "cp", buildGuest(t, "../../plugins/"+dir), s.work)
 	}
 	// The embedded policy stands for every installed one, because the controllers have its machine code.
-	policy := c.install(t, writeFile(t, s.work, "strict.wasm", string(plugin.Embedded()), 0o644))
+	policy := c.install(t, writeFile(t, s.work, "mypolicy.wasm", string(plugin.Embedded()), 0o644))
 	registry := memoryRegistry(t)
 	pushImage(t, registry+"/team/app:1", nil)
 	s.names = strings.NewReplacer(
 		" /", " "+s.work+"/",
 		"ctl-1.example.org:6817", c.replicas[0].api, "ctl-2.example.org:6817", ports[0], "ctl-4.example.org:6821", ports[9],
 		"registry.example.org", registry,
-		"strict@1.0.0", "$policy", "strict@2.0.0", "$policy", "backfill@1.1.0", "$policy",
-		" strict ", " "+policy.Name+" ", " strict\n", " "+policy.Name+"\n",
+		"mypolicy@1.0.0", "$policy", "mypolicy@2.0.0", "$policy", "backfill@1.1.0", "$policy",
+		" mypolicy ", " "+policy.Name+" ", " mypolicy\n", " "+policy.Name+"\n",
 		"--nodes 5000 --jobs 10000", "--nodes 20 --jobs 50",
 		`eval "$(rowel completion zsh)"`, `in_shell zsh 'autoload compinit; compinit -D -u; eval "$(rowel completion zsh)"'`,
 		"rowel completion fish | source", "in_shell fish 'rowel completion fish | source'",

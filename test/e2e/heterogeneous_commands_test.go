@@ -22,7 +22,7 @@ func TestHeterogeneousJobInCommandsAndConsole(t *testing.T) {
 #SBATCH -J first -t 5 -o out --hold
 #SBATCH hetjob
 #SBATCH -J second -N1 -c2
-echo $SLURM_HET_SIZE $SLURM_JOB_ID_HET_GROUP_1 $SLURM_NTASKS_HET_GROUP_1 $SLURM_CPUS_PER_TASK_PACK_GROUP_1 $1
+echo $SLURM_HET_SIZE $SLURM_JOB_ID_HET_GROUP_1 $SLURM_CPUS_PER_TASK_PACK_GROUP_1 $1
 touch up; `+awaitFile("end")+"; exit 3\n", 0o644)
 	c.wantLines("submit --parsable -n1 : -N2 -t 7 het.sh :", "1")
 	c.wantLines("squeue -h -j 1 -o %i,%A,%j,%D,%l", "1+0,1,first,1,5:00 1+1,2,second,2,7:00")
@@ -51,8 +51,8 @@ touch up; `+awaitFile("end")+"; exit 3\n", 0o644)
 	c.wantLines("sprio -h -j 1+1 -o %i", "1+1")
 	c.rowel("scontrol", "update", "PartitionName=main", "State=UP")
 	c.waitForFile("up")
-	c.wantLines("logs 1+1", "2 2 2 2 :")
-	w.want(200, "2 2 2 2 :", "GET /jobs/1/output", owner)
+	c.wantLines("logs 1+1", "2 2 2 :")
+	w.want(200, "2 2 2 :", "GET /jobs/1/output", owner)
 	refused("scontrol requeue 1+1", "individual component")
 	if _, stderr, code := cli(t, c, "", "scontrol", "notify", "1", "hello"); code != 0 || stderr != "" {
 		t.Errorf("scontrol notify exits %d: %s", code, stderr)

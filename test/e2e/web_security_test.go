@@ -176,7 +176,7 @@ func TestDevPrintsASignedInLink(t *testing.T) {
 	for page, text := range map[string]string{"/jobs": "The queue is empty", "/automations/actions": "No automation has acted", "/usage": "There is no account"} {
 		w.want(200, text, "GET "+page)
 	}
-	for page, status := range map[string]int{"/jobs/9": 404, "/jobs/x": 404, "/nodes/%ff": 404, "/jobs?state=x": 400, "/?period=x": 400, "/jobs?page=-9": 200} {
+	for page, status := range map[string]int{"/jobs/9": 404, "/jobs/x": 404, "/nodes/%ff": 404, "/jobs?state=x": 400, "/overview?period=x": 400, "/jobs?page=-9": 200} {
 		w.want(status, "", "GET "+page)
 	}
 }

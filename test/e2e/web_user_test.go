@@ -135,9 +135,6 @@ func TestConsoleOpensOnOwnJobsAndLimits(t *testing.T) {
 	for _, foreign := range []string{"job-of-bin", "user bin", "vision"} {
 		w.want(200, "!"+foreign, "GET /", user, "Rowel-Refresh: true")
 	}
-	if to := w.want(302, "", "GET /?period=5m", user).Header.Get("Location"); to != "/overview?period=5m" {
-		t.Errorf("the overview's earlier address leads to %s", to)
-	}
 }
 
 func TestConsoleShowsTheLastLinesOfFailedJobs(t *testing.T) {

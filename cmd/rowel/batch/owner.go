@@ -27,7 +27,7 @@ func ownerOptions() []Option {
 // become makes the job that of the user and group that the options name.
 func (r *Request) become(spec *core.JobSpec, by Submitter) error {
 	if r.ForOther && by.UID != 0 {
-		return fmt.Errorf("permission denied: --uid and --gid require root")
+		return core.Refuse(core.Denied, "permission_denied", "--uid and --gid require root")
 	}
 	if r.owner != "" {
 		account, err := client.PatientAccounts().User(r.owner)

@@ -10,7 +10,7 @@ await signIn("/jobs?q=sweep"); // a shared address outlasts the sign-in
 await see("Jobs 1", "h1");
 
 for (const [name, path, ...texts] of [
-  ["overview", "/?period=5m", "leader", "follower", "4 unavailable", "Allocated CPUs", "insecure = true"],
+  ["overview", "/overview?period=5m", "leader", "follower", "4 unavailable", "Allocated CPUs", "insecure = true"],
   ["jobs", "/jobs", "train", "1–50 of"],
   ["pending", "/jobs/2", MARKUP, "Resources", /Expected start.*on n1/],
   ["array", "/jobs/3", "3_[1-9]", "Not until it is released"],

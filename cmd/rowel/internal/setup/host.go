@@ -53,7 +53,7 @@ type Services interface {
 // ThisHost returns the machine that the command runs on. It requires root, systemd and the package.
 func ThisHost() (*Host, error) {
 	if os.Geteuid() != 0 {
-		return nil, core.Errorf(core.Denied, "permission denied: run this command as root")
+		return nil, core.Refuse(core.Denied, "permission_denied", "run this command as root")
 	}
 	account, err := client.PatientAccounts().User("rowel")
 	if err != nil || !exists("/run/systemd/system") {

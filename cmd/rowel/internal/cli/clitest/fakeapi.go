@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -82,6 +83,7 @@ func (p Program) NewFakeAPI(t *testing.T) *FakeAPI {
 	mux.Handle(wireconnect.NewCycleServiceHandler(fakeCycles{FakeAPI: f}))
 	mux.Handle(wireconnect.NewSpecServiceHandler(fakeSpec{FakeAPI: f}))
 	mux.Handle(wireconnect.NewStepServiceHandler(noSteps{}))
+	mux.Handle(wireconnect.NewHistoryServiceHandler(fakeScripts{FakeAPI: f}))
 	server := httptest.NewUnstartedServer(withoutIdempotencyKeys(mux))
 	server.Config.Protocols = new(http.Protocols)
 	server.Config.Protocols.SetUnencryptedHTTP2(true)
@@ -98,6 +100,23 @@ type noSteps struct {
 
 func (noSteps) List(context.Context, *connect.Request[wire.ListStepsRequest]) (*connect.Response[wire.ListStepsResponse], error) {
 	return connect.NewResponse(&wire.ListStepsResponse{}), nil
+}
+
+// fakeScripts has the script and the environment of unfinished jobs.
+type fakeScripts struct {
+	wireconnect.UnimplementedHistoryServiceHandler
+	*FakeAPI
+}
+
+func (f fakeScripts) Script(_ context.Context, r *connect.Request[wire.ScriptRequest]) (*connect.Response[wire.JobScript], error) {
+	defer f.Lock()()
+	script, id := &wire.JobScript{}, wire.ToJobRef(r.Msg.GetRef()).ID
+	isUnfinished := func(job *core.Job) bool { return job.ID == id && !job.State.Terminal() }
+	if f.Payload != nil && slices.ContainsFunc(f.Jobs, isUnfinished) {
+		script.Script = f.Payload.Script
+		script.Environment = []byte(strings.Join(f.Payload.Environment, "\n") + "\n")
+	}
+	return connect.NewResponse(script), nil
 }
 
 // withoutIdempotencyKeys removes the key from the content type of a write, as a controller does.

@@ -65,7 +65,7 @@ func runPAMAdopt(c *cli.Context) error {
 		return nil
 	}
 	if os.Geteuid() != 0 {
-		return core.Errorf(core.Denied, "permission denied: %s requires root", command.Name(c))
+		return core.Refuse(core.Denied, "permission_denied", fmt.Sprintf("%s requires root", command.Name(c)))
 	}
 	loaded, err := loadEffective(c, func(*config.Config) error { return nil })
 	if err != nil {

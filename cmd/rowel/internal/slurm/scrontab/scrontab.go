@@ -66,9 +66,9 @@ func run(c *cli.Context, to *client.Client) error {
 	case err != nil:
 		return err
 	case t.User != id.User && id.Role < core.RoleAdmin && (!lists || id.Role < core.RoleOperator):
-		return core.Errorf(core.Denied, "permission denied: the table of %s requires the admin role, or with -l the operator role", t.User)
+		return core.Refuse(core.Denied, "permission_denied", fmt.Sprintf("the table of %s requires the admin role, or with -l the operator role", t.User))
 	case t.User != id.User && t.localName != "" && id.UID != ^uint32(0) && !lists:
-		return core.Errorf(core.Denied, "permission denied: you are logged in as %s; give --user=%[1]s", id.User)
+		return core.Refuse(core.Denied, "permission_denied", fmt.Sprintf("you are logged in as %s; give --user=%[1]s", id.User))
 	case lists:
 		text, err := t.Read(c.Context)
 		if err != nil || text == "" {

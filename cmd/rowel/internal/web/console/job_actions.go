@@ -123,7 +123,7 @@ func refusalOf(result core.Controlled) error {
 		return nil
 	}
 	kinds := map[slurmerr.Code]core.Kind{slurmerr.AccessDenied: core.Denied, slurmerr.InvalidJob: core.NotFound}
-	return core.Errorf(cmp.Or(kinds[slurmerr.Of(refusal)], core.Conflict), "%s", refusal) // older controllers send no kind
+	return core.Errorf(cmp.Or(kinds[slurmerr.Of(refusal)], core.Conflict), "%s", refusal)
 }
 
 func statesWhere(wanted func(core.JobState) bool) []core.JobState {
