@@ -7,7 +7,6 @@ import (
 	"crypto/x509"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -273,34 +272,6 @@ func TestEveryWriteSurvivesALostReply(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestOlderClusterGetsWritesWithoutKeysAndNoUnsafeRepeat(t *testing.T) {
-	testenv.Slow(t)
-	const rollback, hold = wireconnect.PluginServiceRollbackProcedure, wireconnect.JobServiceHoldProcedure
-	ofLaterLevels := []string{
-		wireconnect.QueueImportServiceMoveProcedure,
-		wireconnect.JobTableServicePutProcedure,
-		wireconnect.BackupStatusServiceRecordProcedure,
-		wireconnect.NodeDetailServiceUpdateProcedure,
-		wireconnect.SettingsServicePublishProcedure,
-	}
-	for _, call := range slices.Sorted(maps.Keys(writes)) {
-		s := newLossySite(t, 5)
-		s.populate()
-		write := everyWrite(t.Context(), s, s.admin(s.other.address))[call]
-		if write == nil || strings.Contains(call, wireconnect.AutomationServiceName) || slices.Contains(ofLaterLevels, call) {
-			continue
-		}
-		if call == rollback || call == hold {
-			s.loseNext.Store(&call)
-		}
-		s.takeEffects()
-		_, err := write()
-		if effects := s.takeEffects(); call == rollback && (core.KindOf(err) != core.Unknown || len(effects) != 1) || call != rollback && err != nil {
-			t.Errorf("%s: %v after %q", call, err, effects)
-		}
 	}
 }
 

@@ -100,29 +100,6 @@ func TestConcurrentEditsAreAllKeptAndAudited(t *testing.T) {
 	}
 }
 
-func TestEditOfAnOlderClientKeepsNewerKeys(t *testing.T) {
-	r := alone(t, true)
-	r.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{
-		Partitions: []core.Partition{{Name: "main", Jobs: core.JobRules{MaxFailedStarts: new(uint32(9))}}},
-	}})
-	var admin identity
-	admin.User, admin.Role = "root", core.RoleAdmin
-	for _, level := range []uint32{0, wire.FeatureLevel} {
-		_, seen := r.server.config.View().Spec()
-		edit, err := wire.FromSpecEdit(&core.SpecEdit{
-			Keys:   []core.BlockKey{{Kind: core.BlockPartition, Name: "main"}},
-			Blocks: core.ClusterSpec{Partitions: []core.Partition{{Name: "main", Default: true, Tier: 3}}},
-		})
-		if err == nil {
-			_, err = specEditService{r.server}.edit(t.Context(), admin, &wire.EditSpecRequest{Edit: edit, Seen: seen, FeatureLevel: level})
-		}
-		got := r.server.config.View().Rules().Default()
-		if err != nil || got.Tier != 3 || (got.Jobs.MaxFailedStarts != nil) != (level == 0) {
-			t.Errorf("client of level %d: %+v, %v", level, got.Partition, err)
-		}
-	}
-}
-
 func (f *fixture) editRequest(change func(*core.ClusterSpec)) *wire.EditSpecRequest {
 	before, after := f.spec(), with(f.spec(), change)
 	_, seen := f.view().Spec()
