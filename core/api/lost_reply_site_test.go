@@ -27,7 +27,6 @@ type lossySite struct {
 	*replica // the first leader
 	pki      *site
 	other    *replica
-	level    uint32
 
 	loseNext atomic.Pointer[string] // a procedure
 	onLoss   func()
@@ -37,10 +36,9 @@ type lossySite struct {
 	members []*wire.MemberStatus
 }
 
-func newLossySite(t *testing.T, level uint32) *lossySite {
-	s := &lossySite{pki: newSite(t), level: level, onLoss: func() {}}
+func newLossySite(t *testing.T) *lossySite {
+	s := &lossySite{pki: newSite(t), onLoss: func() {}}
 	store, apply := state.New(), &sync.Mutex{}
-	store.Reach(level)
 	s.members = []*wire.MemberStatus{{Name: "ctl-1", Voter: true}, {Name: "ctl-2", Voter: true}, {Name: "ctl-3"}}
 	s.replica, s.other = s.serve(unserved(t, "ctl-1", store, apply, false)), s.serve(unserved(t, "ctl-2", store, apply, false))
 	s.other.follows("ctl-1", s.address)
@@ -139,7 +137,7 @@ type recordingFakes struct {
 }
 
 func (f recordingFakes) Propose(ctx context.Context, command core.Command) (core.Result, error) {
-	if _, err := wire.EncodeCommandFor(command, f.site.level); err != nil {
+	if _, err := wire.EncodeCommandFor(command, wire.FeatureLevel); err != nil {
 		return nil, err
 	}
 	result, err := f.replica.Propose(ctx, command)

@@ -230,7 +230,7 @@ type outcome struct {
 func TestEveryWriteSurvivesALostReply(t *testing.T) {
 	testenv.Slow(t)
 	run := func(t *testing.T, call string, lose, throughFollower, failOver bool) outcome {
-		s := newLossySite(t, wire.FeatureLevel)
+		s := newLossySite(t)
 		s.populate()
 		address := s.address
 		if throughFollower {
@@ -276,7 +276,7 @@ func TestEveryWriteSurvivesALostReply(t *testing.T) {
 }
 
 func TestRefusalOfARetryIsNoRefusalOfTheWrite(t *testing.T) {
-	s := newLossySite(t, wire.FeatureLevel)
+	s := newLossySite(t)
 	token := s.issueToken("ann")
 	s.loseNext.Store(new(wireconnect.AccessServiceRevokeTokenProcedure))
 	if err := s.clientAs(apiclient.WithToken(token.String())).RevokeToken(t.Context(), token.ID); core.KindOf(err) != core.Unknown {

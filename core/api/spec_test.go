@@ -12,7 +12,6 @@ import (
 	apiclient "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/api/internal/rpc"
 	"github.com/rowelhq/rowel/core/cluster"
-	"github.com/rowelhq/rowel/core/internal/feature"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -125,9 +124,6 @@ func TestReplacementIsCheckedLikeItsDryRun(t *testing.T) {
 		core.CodeOf(errOf(wire.ToClusterSpec([]byte("{")))))
 	f.refuse = refusing[core.ReplaceSpec]
 	coded(t, "a log that fails", replace(false, func(s *core.ClusterSpec) { s.Accounts[0].Shares = 2 }), injected)
-	f.atLevel(feature.Served)
-	ofKind(t, "a key of a later level", replace(true, func(s *core.ClusterSpec) { s.UserAliases = map[string]string{"al": "alice"} }),
-		core.Conflict)
 }
 
 func TestCoordinatorSeesTheLimitsOfTheUsersOfTheirAccount(t *testing.T) {

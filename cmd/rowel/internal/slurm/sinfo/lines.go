@@ -154,7 +154,8 @@ func (r *request) keyFields(exact, mergesSizes bool) []*Field {
 	}
 	return slices.DeleteFunc(slices.Clone(r.shown), func(f *Field) bool {
 		g := groupings[f.Name]
-		return g == combined || !exact && (g == sampled || (g == sized && mergesSizes))
+		isMerged := g == sampled || (g == sized && mergesSizes)
+		return g == combined || (!exact && isMerged)
 	})
 }
 
