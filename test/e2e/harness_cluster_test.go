@@ -31,6 +31,7 @@ type cluster struct {
 	client   *api.Client
 	secure   *authority // nil: insecure = true
 	binary   string     // that the daemons run; empty: the one under test
+	peers    []string   // the controllers' Raft addresses; nil: free ones
 
 	variables []string // added to the environment of commands; t.Setenv would keep a test from being parallel
 }
@@ -63,14 +64,14 @@ func (c *cluster) form(controllers int, raft, extra string, disks ...*disk) *clu
 	t := c.t
 	t.Helper()
 	ports := freePorts(t, 4*controllers)
-	var peers []string
-	for i := range controllers {
+	peers := c.peers
+	for i := len(peers); i < controllers; i++ {
 		peers = append(peers, ports[4*i+1])
 	}
 	for i := range controllers {
 		r := &replica{
 			name: fmt.Sprintf("ctl-%d", i+1),
-			api:  ports[4*i], raft: ports[4*i+1], probes: ports[4*i+2], metrics: ports[4*i+3],
+			api:  ports[4*i], raft: peers[i], probes: ports[4*i+2], metrics: ports[4*i+3],
 			options: c.secure.options(),
 		}
 		r.data = filepath.Join(c.dir, r.name)

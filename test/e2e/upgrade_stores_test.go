@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"flag"
 	"fmt"
 	"testing"
 
@@ -22,23 +23,15 @@ func TestUpgradeOfStoresWithDifferentSnapshots(t *testing.T) {
 	c.checkStatesAgreeAfter(last)
 }
 
-// checkStatesAgreeAfter requires that all controllers are ready, and have the same state at an index beyond last.
-func (c *cluster) checkStatesAgreeAfter(last float64) {
-	t := c.t
-	for _, r := range c.replicas {
-		eventually(t, hangTimeout, r.name+" is ready", r.ready)
+var recordStores = flag.String("record-stores", "", "a release's binary, with which TestRecordOldStores writes "+oldStores)
+
+func TestRecordOldStores(t *testing.T) {
+	if *recordStores == "" {
+		return
 	}
-	eventually(t, hangTimeout, "the leader has compared the states", func() bool {
-		return c.leader().metric(t, `rowel_state_checkpoint_index{of="agreed"}`) > last
-	})
-	for _, r := range c.replicas {
-		eventually(t, hangTimeout, r.name+" has a digest", func() bool {
-			return r.metric(t, `rowel_state_checkpoint_index{of="noted"}`) > last
-		})
-		if r.metric(t, "rowel_state_dissenters") > 0 || !r.ready() {
-			t.Errorf("%s reports a divergence, or has stopped", r.name)
-		}
-	}
+	c := &cluster{t: t, dir: t.TempDir(), binary: *recordStores, peers: lockOldPeers(t)}
+	writeFile(t, c.dir, "commit", fmt.Sprintln(c.writeStores()), 0o644)
+	command(t, "tar", "--sparse", "--exclude=cache", "--exclude=commands", "-czf", oldStores, "-C", c.dir, "commit", "ctl-1", "ctl-2", "ctl-3")
 }
 
 // writeStores runs three controllers until their snapshots differ, kills them, and returns their commit index.
