@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -121,5 +120,8 @@ func (c *Controller) refuse(call string) error {
 	if c.isRemoved() {
 		return core.Errorf(core.Unavailable, "controller %s was removed from the cluster: use another controller", c.config.Name)
 	}
-	return cmp.Or(c.member.Fenced(), c.member.CheckLevel())
+	if err := c.member.Fenced(); err != nil {
+		return err
+	}
+	return c.member.CheckLevel()
 }

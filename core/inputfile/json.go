@@ -2,7 +2,6 @@ package inputfile
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json/jsontext"
 	"errors"
 	"fmt"
@@ -32,7 +31,7 @@ func CheckJSON(src []byte) *TextError {
 		return nil
 	}
 	at := len(src) - len(rest)
-	return cmp.Or(CheckCharacter(src, at), ErrorAt(src, at, "unexpected data after the JSON value"))
+	return problemAt(src, at, "unexpected data after the JSON value")
 }
 
 // syntaxError gives the decoder's error a position, and names the usual mistakes.
@@ -47,7 +46,15 @@ func syntaxError(src []byte, err error) *TextError {
 	if src[at] == ',' && closes {
 		return ErrorAt(src, at, "trailing comma, which JSON does not allow: delete it")
 	}
-	return cmp.Or(CheckCharacter(src, at), ErrorAt(src, at, "%v", syntax.Err))
+	return problemAt(src, at, syntax.Err.Error())
+}
+
+// problemAt blames an invisible character if there is one at the offset, and otherwise gives the text.
+func problemAt(src []byte, offset int, text string) *TextError {
+	if problem := CheckCharacter(src, offset); problem != nil {
+		return problem
+	}
+	return ErrorAt(src, offset, "%s", text)
 }
 
 // ReadJSON is ReadSmallText with CheckJSON.

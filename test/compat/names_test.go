@@ -122,14 +122,14 @@ func TestKeysOfEveryRelease(t *testing.T) {
 // retiredValues has a valid value of each retired key that is not a boolean, other than its default.
 var retiredValues = map[string]string{"config.raft.log_store": `"raft-wal"`}
 
-// checkRetired parses a file with one key, such as "spec.partitions.jobs.recount_licenses".
+// checkRetired parses a file with one key, such as "spec.partition.jobs.recount_licenses".
 func checkRetired(t *testing.T, key string) {
 	t.Helper()
 	names := strings.Split(key, ".")
 	file, blocks, name := names[0], names[1:len(names)-1], names[len(names)-1]
 	text := name + " = " + cmp.Or(retiredValues[key], "false") + "\n"
 	for _, block := range slices.Backward(blocks) {
-		if block == "partitions" {
+		if block == "partition" {
 			block = `partition "main"`
 		}
 		text = block + " {\n" + text + "}\n"

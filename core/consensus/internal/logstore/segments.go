@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	raftwal "github.com/hashicorp/raft-wal"
+	"github.com/hashicorp/raft-wal/metadb"
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/rowelhq/rowel/core/consensus/internal/datadir"
@@ -110,9 +111,14 @@ func openSegments(path string) (log *raftwal.WAL, err error) {
 	if _, err := os.Stat(filepath.Join(path, segmentsIndex)); err != nil {
 		return nil, err
 	}
+	index := new(metadb.BoltMetaDB)
 	err = catchFaults(func() (err error) {
-		log, err = raftwal.Open(path, raftwal.WithLogger(hclog.NewNullLogger()), raftwal.WithSegmentSize(segmentBytes))
+		log, err = raftwal.Open(path,
+			raftwal.WithLogger(hclog.NewNullLogger()), raftwal.WithSegmentSize(segmentBytes), raftwal.WithMetaStore(index))
 		return err
 	})
+	if err != nil {
+		_ = index.Close() // raft-wal would keep its lock
+	}
 	return log, err
 }

@@ -53,7 +53,8 @@ func TestOutagesBeginWithSlurmsLine(t *testing.T) {
 		{"scontrol show node", late, ""},
 	} {
 		f := &command.Failure{Err: c.err, Code: core.ExitUnavailable}
-		if TranslateFailure(strings.Fields(c.line), f); f.Text != c.want {
+		TranslateFailure(strings.Fields(c.line), f)
+		if f.Text != c.want {
 			t.Errorf("%s: got %q, want %q", c.line, f.Text, c.want)
 		}
 	}
