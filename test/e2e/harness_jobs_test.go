@@ -69,10 +69,10 @@ func (c *cluster) cancel(ids ...core.JobID) {
 	}
 }
 
-// expire cuts a job's time limit of an hour to a second. An absolute value would be rounded up to a minute.
+// expire cuts a job's time limit to a minute, the least that an update can set.
 func (c *cluster) expire(id core.JobID) {
 	c.t.Helper()
-	c.rowel("update", id.String(), "--time=-59:59")
+	c.rowel("update", id.String(), "--time=1")
 }
 
 func (c *cluster) history() []*core.Job {

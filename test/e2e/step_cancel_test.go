@@ -74,6 +74,31 @@ func TestSrunFailsIfItsJobIsStoppedAlthoughItsTasksSucceed(t *testing.T) {
 	}
 }
 
+func TestSrunInAScriptFailsIfItIsStoppedAlthoughItsTasksSucceed(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	for _, node := range []string{"n1", "n2"} {
+		c.addAgent(node, 1, `kill_wait = "1m"`)
+	}
+	cancel := func(job core.JobID) { c.rowel("cancel", job.String()) }
+	for i, test := range []struct {
+		nodes int
+		stop  func(core.JobID)
+	}{{1, cancel}, {2, cancel}, {2, c.expire}} {
+		marks := fmt.Sprint("marks", i)
+		task := fmt.Sprintf(`trap "exit 0" TERM; echo up >> %s; while :; do sleep 0.05; done`, marks)
+		script := fmt.Sprintf(`trap : TERM; %s srun sh -c '%s'; echo "code $?" >> %s`, rowel, task, marks)
+		job := c.sbatch(script, fmt.Sprint("-N", test.nodes))
+		c.awaitFile(marks, "up", test.nodes)
+		test.stop(job)
+		c.finish(job, hangTimeout)
+		if got := c.contents(marks); !strings.HasSuffix(strings.TrimSpace(got), "code 1") {
+			t.Errorf("case %d: the script wrote %q", i, got)
+		}
+	}
+}
+
 // The node may accept the exit code before it hears of the cancellation.
 func TestAllocationThatIsCancelledAsItsCommandSucceeds(t *testing.T) {
 	testenv.Slow(t)

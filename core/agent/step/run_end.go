@@ -26,8 +26,8 @@ type ending struct {
 
 	interruptedNode string // as in wire.StepResult
 
-	jobHasLostNode bool  // and is ending for that, so the step is no success even if its tasks exit with 0
-	loss           error // why tasks were first given up; nil: none were
+	wasTerminated bool  // by its manager or a node, so the step is no success even if its tasks exit with 0
+	loss          error // why tasks were first given up; nil: none were
 
 	cancelled bool
 	killAt    time.Time     // when the cancelled tasks get SIGKILL; zero: never
@@ -60,6 +60,7 @@ func (r *run) taskEnded(from *member, end *wire.TaskEnd) {
 	r.exited = append(r.exited, end.GetRank())
 	from.usage = cmp.Or(end.GetUsage(), from.usage)
 	if end.GetTerminated() {
+		r.wasTerminated = r.wasTerminated || !r.cancelled // the manager's order may still be on its way
 		r.noteInterruption(from)
 	}
 	if r.loss == nil { // otherwise that is the step's result, and the cause of this end
@@ -224,7 +225,7 @@ func (r *run) stop(signal syscall.Signal, why string, exitCode *int) {
 // terminate ends the step on the manager's order.
 func (r *run) terminate(order *wire.StepOrder) {
 	r.mu.Lock()
-	r.jobHasLostNode = r.jobHasLostNode || order.GetNodeFailure()
+	r.wasTerminated = true
 	r.mu.Unlock()
 	r.cancel(syscall.Signal(order.GetSignal()), order.GetCause())
 }

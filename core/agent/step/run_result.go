@@ -62,7 +62,7 @@ func (r *run) finish(ctx context.Context, err error) (result *wire.StepResult, e
 		r.reportFailures()
 	}
 	result, exitCode = r.resultOf(r.members, err)
-	if r.jobHasLostNode {
+	if r.wasTerminated {
 		exitCode = max(exitCode, core.ExitFailure)
 	}
 	result.InterruptedNode = r.interruptedNode
