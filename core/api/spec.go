@@ -19,7 +19,7 @@ func (s specService) get(ctx context.Context, q *wire.GetSpecRequest) (*wire.Get
 	view := s.server.config.View()
 	spec, index := view.Spec()
 	answer := &wire.GetSpecResponse{
-		Index:     index,
+		Index: index, ChangedAtLevel: view.Level(), // with it, the export of 0.7.0 marks its end
 		AppliedAt: view.SpecAppliedAt(),
 		UserNames: s.server.resolveUsers(ctx, q.GetResolveUsers()),
 	}

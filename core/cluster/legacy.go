@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/internal/feature"
@@ -85,11 +86,18 @@ func (r *Rules) Upgrade(legacy *core.ClusterSpec) core.ClusterSpec {
 			*key = &effective
 		}
 	}
-	keep(&spec.Jobs.Requeue, *cmp.Or(r.jobs.Requeue, new(false)), true)
+	keep(&spec.Jobs.Requeue, *cmp.Or(r.jobs.Requeue, new(requeuesVictims(r.spec))), true)
 	keep(&spec.Jobs.RefuseInfeasible, *r.jobs.RefuseInfeasible, true)
 	keep(&spec.Jobs.DenyOnLimit, *r.jobs.DenyOnLimit, false)
 	keep(&spec.Priority.ProrateShards, r.proratesShards, false)
 	spec.Jobs.StoreFailedEnvironments = cmp.Or(spec.Jobs.StoreFailedEnvironments, r.spec.Jobs.StoreFailedEnvironments)
 	spec.Slurm.RootTokensActForOthers = cmp.Or(spec.Slurm.RootTokensActForOthers, r.spec.Slurm.RootTokensActForOthers)
 	return spec
+}
+
+// requeuesVictims reports whether preemption requeues any jobs. A legacy cluster without jobs.requeue did that, but did not
+// requeue after a node failure. The key has no such value, and false would end the victims for good.
+func requeuesVictims(spec *core.ClusterSpec) bool {
+	inPartition := slices.ContainsFunc(spec.Partitions, func(p core.Partition) bool { return p.Preempt == core.PreemptRequeue })
+	return inPartition || slices.ContainsFunc(spec.QOS, func(q core.QOS) bool { return q.Preempt == core.PreemptRequeue })
 }

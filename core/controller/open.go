@@ -82,7 +82,7 @@ func (c *Controller) openHistory(context.Context) (err error) {
 
 func (c *Controller) openMember(context.Context) (err error) {
 	for _, warning := range c.config.ControllerWarnings() {
-		c.log.Warn("configuration puts data at risk", "reason", warning)
+		c.log.Warn("configuration needs attention", "reason", warning)
 	}
 	raft := c.config.Raft
 	c.space = newSpace(c.config.DataDir, raft.DiskReserve, c.log.Named("space"))

@@ -28,6 +28,10 @@ func TestUpgradeWritesTheEffectiveValuesOnce(t *testing.T) {
 		"new":             {wire.FeatureLevel, nil, core.ClusterSpec{}},
 		"strict":          {9, strict, core.ClusterSpec{}},
 		"never specified": {9, nil, ownDefaults},
+		"that requeues its victims": {9, func(s *core.ClusterSpec) { s.Partitions[0].Preempt = core.PreemptRequeue }, core.ClusterSpec{
+			Jobs:     core.JobRules{RefuseInfeasible: new(false), DenyOnLimit: new(true)},
+			Priority: ownDefaults.Priority,
+		}},
 		"with written values": {9, func(s *core.ClusterSpec) {
 			s.Jobs = core.JobRules{Requeue: new(true), DenyOnLimit: new(false), RefuseInfeasible: new(true), PreferMostNodes: new(false)}
 			s.Slurm.KillAfterTerm = new(false)
