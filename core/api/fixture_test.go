@@ -86,7 +86,6 @@ func (f *fixture) view() *state.View { return f.store.View() }
 
 func (f *fixture) job(id core.JobID) *core.Job { return f.view().Job(id) }
 
-
 // withCA gives the controller credentials and the CA's key.
 func (f *fixture) withCA() *site {
 	s := newSite(f.t)

@@ -13,6 +13,7 @@ import (
 	strings "strings"
 
 	connect "connectrpc.com/connect"
+
 	wire "github.com/rowelhq/rowel/core/wire"
 )
 
