@@ -40,7 +40,7 @@ const importedJobs = "360"
 // recordHistory runs a heterogeneous job and imports three jobs, with a dump of the archive between. It returns a
 // list of their IDs.
 func (c *cluster) recordHistory(f *fixture, db *postgrestest.Server) (jobs string) {
-	second := fmt.Sprintf(agentConfig, filepath.Join(c.dir, "n2"), c.address(), `socket = "none"`) // components share no node
+	second := fmt.Sprintf(agentConfig, filepath.Join(c.dir, "n2"), c.address()) // components share no node
 	c.startWith("agent", writeFile(c.t, c.dir, "n2.hcl", strings.Replace(second, `"n1"`, `"n2"`, 1)))
 	c.await("n2", "nodes")
 	f.Components = c.submit("./rowel run --job-name=across --het-group=0,1 true", "--wait", "--export=ALL,STORED=yes", ":", "--partition=second")

@@ -72,15 +72,6 @@ func TestPlacement(t *testing.T) {
 			s.check(s.apply(strings.Replace(s.manifest("job"), "nodeSelector: {", selector, 1)))
 			s.awaitEnd("job", "COMPLETED", "")
 		},
-		"other pods fill the node": func(t *testing.T) {
-			s := newScene(t, 1)
-			s.check(s.apply(`{apiVersion: v1, kind: Pod, metadata: {name: other}, spec: {nodeName: ` + s.nodes[0] + `,
-  initContainers: [{name: i, image: i, resources: {requests: {cpu: 16}}}], containers: [{name: c, image: i}]}}`))
-			s.awaitDrain(s.nodes[0], "no whole CPU is free")
-			s.submit("job", "cpus: 16")
-			s.kubectl("delete", "pod", "other")
-			s.awaitState("job", "COMPLETED")
-		},
 	})
 }
 
@@ -90,6 +81,15 @@ func TestJobsWaitForSuitableNodes(t *testing.T) {
 	site.check(site.applySpec("jobs { refuse_infeasible = false }\n"))
 	t.Cleanup(func() { site.check(site.applySpec("")) })
 	concurrently(t, map[string]func(*testing.T){
+		"other pods fill the node": func(t *testing.T) {
+			s := newScene(t, 1)
+			s.check(s.apply(`{apiVersion: v1, kind: Pod, metadata: {name: other}, spec: {nodeName: ` + s.nodes[0] + `,
+  initContainers: [{name: i, image: i, resources: {requests: {cpu: 16}}}], containers: [{name: c, image: i}]}}`))
+			s.awaitDrain(s.nodes[0], "no whole CPU is free")
+			s.submit("job", "cpus: 16")
+			s.kubectl("delete", "pod", "other")
+			s.awaitState("job", "COMPLETED")
+		},
 		"a node that joins cordoned": func(t *testing.T) {
 			s := newScene(t, 0)
 			s.submit("job")
