@@ -71,11 +71,3 @@ func (m Message) SentenceAt(level uint32) string {
 	}
 	return fmt.Sprintf(format, operands...)
 }
-
-func operandsOf(arguments []string) []any {
-	operands := make([]any, len(arguments))
-	for i, argument := range arguments {
-		operands[i] = argument
-	}
-	return operands
-}

@@ -106,7 +106,7 @@ func TestShadowWithoutComponentsIsComparedOnTheOtherJobs(t *testing.T) {
 	}
 	defer policy.Close(context.Background())
 	picture := sdktest.New().Nodes(2, 4, 0).Queue(sdktest.Job{ID: 1, Leader: 1}, sdktest.Job{ID: 2, Leader: 1}, sdktest.Job{ID: 3}).Picture()
-	s := New(nil)
+	s := New(&fakeRoom{})
 	s.begin(policy, core.Activation{Index: 1})
 	s.stand(true)
 	s.Show(picture, sdk.Policy{Inputs: []string{abi.InputComponents}}.Run(picture), time.Millisecond, 1)
@@ -133,7 +133,7 @@ func TestOneJobDoesNotEndAShadowsTrial(t *testing.T) {
 			t.Fatal(err)
 		}
 		policy.Reset()
-		s := New(nil)
+		s := New(&fakeRoom{})
 		s.begin(policy, core.Activation{Index: 1})
 		for range 3 {
 			s.stand(true)

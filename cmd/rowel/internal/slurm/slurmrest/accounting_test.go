@@ -91,7 +91,7 @@ func changeByRole(s site) {
 		{1, 2002, "DELETE", newestDB + "user/dee", ""},
 		{2, 2002, "POST", newestDB + "associations", `{"associations": [{"account": "lab", "shares_raw": 50}]}`},
 		{2, 2010, "POST", newest + "node/n1", `{"state": ["DRAIN"], "reason": "x"}`},
-		{2, 2010, "POST", newest + "reservation", `{"name": "r", "start_time": 4000000000, "duration": 5, "node_list": ["n1"], "users": ["bob"]}`},
+		{2, 2010, "POST", newest + "reservation", `{"name": "r", "start_time": 4000000000, "duration": 5, "node_list": ["n1"], "users": ["root"]}`},
 		{2, 2010, "DELETE", newest + "reservation/r", ""},
 		{3, 2010, "POST", newest + "node/n1", `{"weight": 3}`},
 		{3, 2010, "POST", newest + "partitions", `{"partitions": [{"name": "q"}]}`},

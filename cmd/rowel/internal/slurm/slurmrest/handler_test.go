@@ -24,6 +24,7 @@ qos "normal" {}
 account "physics" {}
 account "biology" {}
 rights { others_jobs = "hidden" }
+jobs { refuse_infeasible = false }
 `
 
 func TestAPI(t *testing.T) {
@@ -58,7 +59,7 @@ func testRun(s site) {
 	s.get(controller+"jobs?account=biology").want(200, "jobs.*.name=[run]")
 	s.get(controller+"jobs?job_id=999,"+id).want(200, "jobs.*.name=[run]")
 	history := database + "jobs?start_time=1000000000&job_name=run&"
-	s.get(history+"state=FAILED&node=n[1-2]&account=biology&skip_steps=true").want(200, "jobs.*.steps=[[]]")
+	s.get(history+"state=FAILED&end_time=4000000000&node=n[1-2]&account=biology&skip_steps=true").want(200, "jobs.*.steps=[[]]")
 	s.get(history+"step="+id+".0").want(200, "jobs.0.steps.*.step.name=[echo]")
 	for filter := range strings.FieldsSeq(`account=x cluster=x constraints=x groups=x partition=x qos=x reason=x state=TIMEOUT
 		users=x users=4242 wckey=x node=x step=999 end_time=1000000001`) {
