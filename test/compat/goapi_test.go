@@ -24,7 +24,7 @@ const module = "github.com/rowelhq/rowel"
 var intendedChanges = map[string]string{
 	`^Rowel/(core/wire\.FeatureLevel|sdk/abi\.Minor): value changed`: "that is the purpose of the name",
 
-	`^Rowel/core\.Awaited: old is comparable, new is not`: "one record now waits for many elements; the changelog has the upgrade step",
+	`^rowel/core\.Awaited: old is comparable, new is not`: "one record now waits for many elements; the changelog has the upgrade step",
 
 	`\.(SpecLevel|Preserves|PreserveDefaults|PreserveDefaultsOf|PreserveStrictDefaults): removed`: "they kept the defaults of earlier levels",
 
