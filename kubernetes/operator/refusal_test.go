@@ -14,7 +14,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/rowelhq/rowel/core"
-	api "github.com/rowelhq/rowel/core/api/client"
 	rowel "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/kubernetes/api/v1alpha1"
 	"github.com/rowelhq/rowel/kubernetes/operator"
@@ -50,8 +49,8 @@ type refusing struct {
 	nodes      []string
 }
 
-func (c refusing) Submit(context.Context, string, []core.Submission) (api.Submitted, error) {
-	return api.Submitted{}, core.Errorf(c.kind, "refused")
+func (c refusing) Submit(context.Context, string, []core.Submission) (rowel.Submitted, error) {
+	return rowel.Submitted{}, core.Errorf(c.kind, "refused")
 }
 
 func (c refusing) Identity(context.Context) (rowel.Identity, error) {
