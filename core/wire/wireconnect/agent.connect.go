@@ -13,7 +13,6 @@ import (
 	strings "strings"
 
 	connect "connectrpc.com/connect"
-
 	wire "github.com/rowelhq/rowel/core/wire"
 )
 
