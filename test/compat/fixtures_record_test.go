@@ -157,9 +157,13 @@ func (c *cluster) recordAutomation(release testenv.Version) (job string) {
 // recordPolicy activates the release's example in C, which is small, and records some of its calls.
 func (c *cluster) recordPolicy(release testenv.Version) {
 	sdk := filepath.Join(release.Tree(c.t), "sdk", "c")
-	text, err := os.ReadFile(filepath.Join(sdk, "strict.c"))
+	example := "inorder.c"
+	if release.Level <= 9 {
+		example = "strict.c"
+	}
+	text, err := os.ReadFile(filepath.Join(sdk, example))
 	check(c.t, err)
-	source := string(text)
+	source := strings.ReplaceAll(string(text), "inorder-c", "strict-c") // the name in all fixtures
 	if release.Level >= 4 {
 		source = strings.NewReplacer(`[\"jobs\"]`, `[\"jobs\",\"state\"]`,
 			"rowel_plan_begin();", `rowel_plan_begin(); rowel_state_set("key", 3, "value", 5);`).Replace(source)

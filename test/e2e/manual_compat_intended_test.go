@@ -40,6 +40,13 @@ func isIntended(release string, shell int, typed string, got commandOutcome) boo
 	})
 }
 
+// intendedLines matches single lines that only the release or only this build prints. The rest of the output is compared.
+var intendedLines = anyPattern(
+	`^Mode +strict$`,     // of rowel status
+	`^ *strict += true$`, // of an imported specification
+	`^rowel: \S+ is from an earlier release and not installed: .*`, // a page names the version of a shipped plugin
+)
+
 // compilesGo matches the examples that take minutes with another release's SDK. A page is followed up to the first one;
 // test/compat covers the Go API and released plugins.
 var compilesGo = regexp.MustCompile(`\bgo (build|test)\b`)

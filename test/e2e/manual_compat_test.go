@@ -133,7 +133,8 @@ func (o commandOutcome) stable(typed string) []string {
 	if varyingOutput.MatchString(typed) {
 		return lines
 	}
-	text := varyingValues.ReplaceAllString(varyingLines.ReplaceAllString(o.printed, ""), "…")
+	text := intendedLines.ReplaceAllString(varyingLines.ReplaceAllString(o.printed, ""), "")
+	text = varyingValues.ReplaceAllString(text, "…")
 	if varyingNumbers.MatchString(typed) {
 		text = anyNumber.ReplaceAllString(text, "…")
 	}

@@ -29,7 +29,7 @@ func (c *Client) PartOfSpec(ctx context.Context, f SpecFilter) (spec *core.Clust
 
 // EditedBlocks lists the blocks that [Client.EditSpec] has changed since a whole specification last did.
 func (c *Client) EditedBlocks(ctx context.Context) (blocks []core.EditedBlock, err error) {
-	response, err := callSpecGet(ctx, c, &wire.GetSpecRequest{OnlySlurm: true, WithEdited: true})
+	response, err := callSpecGet(ctx, c, &wire.GetSpecRequest{FeatureLevel: wire.FeatureLevel, OnlySlurm: true, WithEdited: true})
 	return convertAll(response.GetEdited(), wire.ToEditedBlock), err
 }
 
