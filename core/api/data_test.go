@@ -176,3 +176,14 @@ func TestStateOfAnUnknownPluginIsNotFound(t *testing.T) {
 		coded(t, name, errOf(ask(asAdmin, newDataService(f.server).ClearState, &wire.ClearStateRequest{Plugin: name})), want)
 	}
 }
+
+func TestTopologyFeedIsStoredWhenItAlsoChangesTheSpecification(t *testing.T) {
+	r := alone(t, false)
+	r.must(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Topologies: []core.Topology{
+		{Name: "default", Switches: []core.Switch{{Name: "old", Nodes: "n1"}}},
+	}}})
+	const conf = "SwitchName=new Nodes=n1\n"
+	same(t, "size", valueOf(r.local().PutFeed(t.Context(), "topology", []byte(conf))).Size, uint64(len(conf)))
+	spec, _ := r.server.config.View().Spec()
+	same(t, "switch", spec.Topologies[0].Switches[0].Name, "new")
+}

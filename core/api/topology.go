@@ -85,7 +85,8 @@ func (s *Server) followTopologyFeed(ctx context.Context, put core.PutFeed, conte
 		if len(edit.Keys) == 0 {
 			return nil
 		}
-		_, err = s.config.Replica.Propose(ctx, core.EditSpec{SpecEdit: edit, Seen: seen, By: put.By})
+		// The request's receipt belongs to the feed. A repeat finds nothing to edit.
+		_, err = s.replica.Propose(ctx, core.EditSpec{SpecEdit: edit, Seen: seen, By: put.By})
 		if core.MessageOf(err).Code() != "specification_changed" || attempt == maxTopologyEdits {
 			return err
 		}
