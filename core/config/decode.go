@@ -26,6 +26,7 @@ type decoder struct {
 	scope    *hcl.EvalContext // what expressions can refer to; nil: nothing
 	source   source
 	problems *Problems
+	isShared bool // the body is of the shared settings, which daemons of the last release read too
 }
 
 // block decodes the body of one block, or of the file when prefix is empty.
@@ -34,6 +35,8 @@ func (d *decoder) block(body *hclsyntax.Body, target reflect.Value, prefix strin
 		key := prefix + name
 		index, found := fieldOf(target.Type(), name)
 		switch {
+		case !found && isRetired(key) && d.isShared:
+			d.problems.add(attribute.NameRange, key, "is retired, and was never a shared setting: remove it")
 		case !found && isRetired(key): // see RetiredKeys
 		case !found:
 			d.problems.add(attribute.NameRange, key, "unknown key: %s", suggestion(d.file, target.Type(), name))

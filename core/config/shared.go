@@ -127,7 +127,7 @@ func (p *sharedParser) nameNodes(block *hclsyntax.Block) {
 // add decodes a section. It has no variables, because a check on one machine must hold for all.
 func (p *sharedParser) add(body *hclsyntax.Body, s section) {
 	s.values = &Config{source: source{file: p.file, keys: map[string]hcl.Range{}}}
-	d := decoder{file: reflect.TypeFor[Config](), source: s.values.source, problems: &p.problems}
+	d := decoder{file: reflect.TypeFor[Config](), source: s.values.source, problems: &p.problems, isShared: true}
 	d.block(body, reflect.ValueOf(s.values).Elem(), "")
 	s.keys = s.values.keysSet()
 	refuse := func(key, text string) { p.problems.add(s.values.source.at(key), key, "%s", text) }

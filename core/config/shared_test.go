@@ -66,6 +66,8 @@ func TestEachKeyComesFromItsFirstSource(t *testing.T) {
 func TestInvalidSharedSettingsNameThePlaceAndTheRemedy(t *testing.T) {
 	for text, want := range map[string]string{
 		`name = "n1"`:                                        "1:8: name: belongs to one machine",
+		`raft { log_store = "bbolt" }`:                       "raft.log_store: is retired",
+		`bootstrap { strict = true }`:                        "bootstrap.strict: is retired",
 		`metrics { listen = ":1" }`:                          "belongs to one machine",
 		`raft { heartbeat_timeout = "1s" }`:                  "belongs to one machine",
 		"controllers {\nhooks { epilog = \"/e\" }\n}":        "is for agents",
