@@ -104,7 +104,7 @@ func jsonRange(filename string, src []byte, err error) hcl.Range {
 // same value.
 func FormatSpec(spec *core.ClusterSpec) []byte {
 	var out bytes.Buffer
-	for i, block := range specBlocks(spec) {
+	for i, block := range specBlocks(new(spec.WithoutRetiredKeys())) {
 		if i > 0 {
 			out.WriteByte('\n')
 		}

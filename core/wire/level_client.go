@@ -30,8 +30,7 @@ func SpecForClient(spec core.ClusterSpec, level uint32) (core.ClusterSpec, error
 // SpecFromClient completes a specification from a client at the given feature level. Keys that the client does not
 // know and did not send keep their values from current.
 func SpecFromClient(sent, current core.ClusterSpec, level uint32) (core.ClusterSpec, error) {
-	sent = sent.WithoutRetiredKeys()
-	sent.Slurm.Strict = current.Slurm.Strict // it selects defaults until a rolling upgrade is complete
+	sent.KeepRetiredKeys(&current)
 	if level >= FeatureLevel {
 		return sent, nil
 	}

@@ -27,9 +27,9 @@ func TestOnlyReleasedCommandsSeeTheKeyStrict(t *testing.T) {
 func TestNoClientChangesARetiredKey(t *testing.T) {
 	for _, level := range []uint32{FeatureLevel - 1, FeatureLevel} {
 		for _, strict := range []bool{false, true} {
-			current := core.ClusterSpec{Slurm: core.SlurmSettings{Strict: strict}}
+			current := core.ClusterSpec{Slurm: core.SlurmSettings{Strict: strict, KillAfterTerm: new(false)}}
 			sent := core.ClusterSpec{Slurm: core.SlurmSettings{Strict: !strict, PrivateTmpDir: new(true)}}
-			if got, err := SpecFromClient(sent, current, level); err != nil || got.Slurm != current.Slurm {
+			if got, err := SpecFromClient(sent, current, level); err != nil || !cmp.Equal(got.Slurm, current.Slurm) {
 				t.Errorf("level %d: got %+v, %v", level, got.Slurm, err)
 			}
 		}

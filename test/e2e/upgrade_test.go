@@ -86,6 +86,11 @@ func testRollingUpgrade(t *testing.T, mode releasedMode) {
 	c.form(3, "", mode.config)
 	agents := []*process{c.addAgent("n1", 4), c.addAgent("n2", 4)}
 	c.runReleased("apply", "--yes", writeFile(t, c.dir, "spec.hcl", specWithRetiredKeys, 0o644))
+	released := c.runReleased("export")
+	c.rowel("apply", "--yes", writeFile(t, c.dir, "export.hcl", c.rowel("export"), 0o644))
+	if diff := cmp.Diff(released, c.runReleased("export")); diff != "" {
+		t.Errorf("today's apply of its own export has changed the specification:\n%s", diff)
+	}
 
 	// Six processes run until the file "go" exists.
 	const tasks = 6

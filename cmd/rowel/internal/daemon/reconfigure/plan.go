@@ -55,9 +55,7 @@ func (p *pass) plan(ours *core.ClusterSpec, installed []*core.Plugin) (*core.Clu
 		return nil, err
 	}
 	next.Slurm.ClusterName = cmp.Or(next.Slurm.ClusterName, ours.Slurm.ClusterName)
-
-	next.Slurm.Strict = ours.Slurm.Strict // a leader of 0.7.0 still has the key
-
+	next.KeepRetiredKeys(ours)
 	next.OnlyDeclaredNodes = next.OnlyDeclaredNodes && ours.OnlyDeclaredNodes // only an import or an admin closes the list
 	if err := p.keepNodes(next, ours); err != nil {
 		return nil, err

@@ -86,7 +86,7 @@ func apply(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
-		spec.Slurm.Strict = before.Slurm.Strict // a leader of 0.7.0 still has the key
+		spec.KeepRetiredKeys(before)
 		if err := client.ResolveUsers(c.Context, spec); err != nil {
 			return err
 		}

@@ -100,7 +100,7 @@ func Apply(ctx context.Context, run *move.Run, plan Plan) error {
 		if err != nil {
 			return err
 		}
-		next.Slurm.Strict = ours.Slurm.Strict // a leader of 0.7.0 still has the key
+		next.KeepRetiredKeys(ours)
 		changes := spectree.Compare(ours, next)
 		if len(changes) == 0 {
 			return nil
