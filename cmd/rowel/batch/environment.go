@@ -16,8 +16,8 @@ import (
 	"github.com/rowelhq/rowel/core/inputfile"
 )
 
-// loginVariables are what a login would set: a job has them even if nothing else is
-// passed on, and what is for Slurm's commands and ours.
+// loginVariables are what a login would set. A step has them even if nothing else is passed on, and a job gets them from
+// its own login.
 var loginVariables = [...]string{"HOME", "LOGNAME", "PATH", "SHELL", "USER"}
 
 // Variables returns the options that SBATCH_ variables of an environment give. A flag is
@@ -65,7 +65,7 @@ func (r *Request) environment(by Submitter) (variables, notes []string, err erro
 		chosen, err = r.readExportFile()
 		chosen = maps.Clone(chosen)
 	} else {
-		chosen, err = exported(r.export, current, r.loginTimeout == "")
+		chosen, err = exported(r.export, current, r.step)
 	}
 	if err != nil {
 		return nil, nil, err

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
 // passedOn returns the variables that a job gets from a submission with these options,
@@ -27,16 +28,16 @@ func TestExportChoosesVariablesAsSbatchDoes(t *testing.T) {
 	environment := []string{"PATH=/bin", "HOME=/root", "A=1", "B=x=y", "=C:=odd", "EMPTY="}
 	for export, want := range map[string][]string{
 		"ALL":         {"A=1", "B=x=y", "EMPTY=", "HOME=/root", "PATH=/bin"},
-		"NONE":        {"HOME=/root", "PATH=/bin"},
-		"B,MISSING":   {"B=x=y", "HOME=/root", "PATH=/bin"},
-		"A=2,C=3":     {"A=2", "C=3", "HOME=/root", "PATH=/bin"},
+		"NONE":        nil, // the job's login sets PATH and HOME
+		"B,MISSING":   {"B=x=y"},
+		"A=2,C=3":     {"A=2", "C=3"},
 		"ALL,A=2":     {"A=2", "B=x=y", "EMPTY=", "HOME=/root", "PATH=/bin"},
-		"PATH=/opt":   {"HOME=/root", "PATH=/opt"},
-		`A="1,2",B`:   {`A="1,2"`, "B=x=y", "HOME=/root", "PATH=/bin"},
-		`A="open,B=1`: {`A="open,B=1`, "HOME=/root", "PATH=/bin"},
+		"PATH=/opt":   {"PATH=/opt"},
+		`A="1,2",B`:   {`A="1,2"`, "B=x=y"},
+		`A="open,B=1`: {`A="open,B=1`},
 	} {
 		got, notes := passedOn(t, environment, "--export="+export)
-		if diff := cmp.Diff(want, got); diff != "" || len(notes) > 0 {
+		if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" || len(notes) > 0 {
 			t.Errorf("--export=%s: %s, notes %q", export, diff, notes)
 		}
 	}
