@@ -810,13 +810,14 @@ func (x *Heartbeat) GetSharedSettings() *SettingsReport {
 
 // What keeps jobs from starting on a node. The agent repeats it until it has passed.
 type LaunchObstacles struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	MissingUsers  []*JobUser             `protobuf:"bytes,1,rep,name=missing_users,json=missingUsers,proto3" json:"missing_users,omitempty"` // whom the node's name service does not find
-	SpoolHangs    bool                   `protobuf:"varint,2,opt,name=spool_hangs,json=spoolHangs,proto3" json:"spool_hangs,omitempty"`
-	FoundUsers    []*JobUser             `protobuf:"bytes,3,rep,name=found_users,json=foundUsers,proto3" json:"found_users,omitempty"` // answers to ControllerMessage.look_up; sent once
-	ShutsDown     bool                   `protobuf:"varint,4,opt,name=shuts_down,json=shutsDown,proto3" json:"shuts_down,omitempty"`   // the machine does
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	MissingUsers    []*JobUser             `protobuf:"bytes,1,rep,name=missing_users,json=missingUsers,proto3" json:"missing_users,omitempty"` // whom the node's name service does not find
+	SpoolHangs      bool                   `protobuf:"varint,2,opt,name=spool_hangs,json=spoolHangs,proto3" json:"spool_hangs,omitempty"`
+	FoundUsers      []*JobUser             `protobuf:"bytes,3,rep,name=found_users,json=foundUsers,proto3" json:"found_users,omitempty"`                 // answers to ControllerMessage.look_up; sent once
+	ShutsDown       bool                   `protobuf:"varint,4,opt,name=shuts_down,json=shutsDown,proto3" json:"shuts_down,omitempty"`                   // the machine does
+	MemoryUnlimited bool                   `protobuf:"varint,5,opt,name=memory_unlimited,json=memoryUnlimited,proto3" json:"memory_unlimited,omitempty"` // the agent cannot limit the memory of jobs, and its settings do not allow that
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *LaunchObstacles) Reset() {
@@ -873,6 +874,13 @@ func (x *LaunchObstacles) GetFoundUsers() []*JobUser {
 func (x *LaunchObstacles) GetShutsDown() bool {
 	if x != nil {
 		return x.ShutsDown
+	}
+	return false
+}
+
+func (x *LaunchObstacles) GetMemoryUnlimited() bool {
+	if x != nil {
+		return x.MemoryUnlimited
 	}
 	return false
 }
@@ -2079,8 +2087,9 @@ type Launch struct {
 	Slurm          *SlurmSettings         `protobuf:"bytes,6,opt,name=slurm,proto3" json:"slurm,omitempty"`
 	Components     []*LaunchComponent     `protobuf:"bytes,7,rep,name=components,proto3" json:"components,omitempty"`                                        // of a heterogeneous job: all, in order
 	CpusPerSocket  []uint32               `protobuf:"varint,300,rep,packed,name=cpus_per_socket,json=cpusPerSocket,proto3" json:"cpus_per_socket,omitempty"` // of the job's nodes, in their order; none: each share fits in one socket
-	Notice         string                 `protobuf:"bytes,8,opt,name=notice,proto3" json:"notice,omitempty"`                                                // a line for the job's error stream, before its script starts
+	Notice         string                 `protobuf:"bytes,8,opt,name=notice,proto3" json:"notice,omitempty"`                                                // unused
 	Account        *JobAccount            `protobuf:"bytes,9,opt,name=account,proto3" json:"account,omitempty"`                                              // it has the groups, and the payload has none
+	EarlierOutput  *EarlierOutput         `protobuf:"bytes,10,opt,name=earlier_output,json=earlierOutput,proto3" json:"earlier_output,omitempty"`            // not set: the job's output files are opened as they are
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2185,6 +2194,74 @@ func (x *Launch) GetAccount() *JobAccount {
 	return nil
 }
 
+func (x *Launch) GetEarlierOutput() *EarlierOutput {
+	if x != nil {
+		return x.EarlierOutput
+	}
+	return nil
+}
+
+// What a rerun does with the output files of the attempt before: it moves them to hidden names.
+type EarlierOutput struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Attempt        uint32                 `protobuf:"varint,1,opt,name=attempt,proto3" json:"attempt,omitempty"`                                     // for those names
+	ExpiredAttempt uint32                 `protobuf:"varint,2,opt,name=expired_attempt,json=expiredAttempt,proto3" json:"expired_attempt,omitempty"` // whose hidden files are deleted; 0: none
+	Shared         []string               `protobuf:"bytes,3,rep,name=shared,proto3" json:"shared,omitempty"`                                        // paths that other jobs write too, which are appended to instead
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *EarlierOutput) Reset() {
+	*x = EarlierOutput{}
+	mi := &file_core_wire_agent_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EarlierOutput) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EarlierOutput) ProtoMessage() {}
+
+func (x *EarlierOutput) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_agent_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EarlierOutput.ProtoReflect.Descriptor instead.
+func (*EarlierOutput) Descriptor() ([]byte, []int) {
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *EarlierOutput) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *EarlierOutput) GetExpiredAttempt() uint32 {
+	if x != nil {
+		return x.ExpiredAttempt
+	}
+	return 0
+}
+
+func (x *EarlierOutput) GetShared() []string {
+	if x != nil {
+		return x.Shared
+	}
+	return nil
+}
+
 // One component of a heterogeneous job. The fields are those of Launch.
 type LaunchComponent struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -2198,7 +2275,7 @@ type LaunchComponent struct {
 
 func (x *LaunchComponent) Reset() {
 	*x = LaunchComponent{}
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2210,7 +2287,7 @@ func (x *LaunchComponent) String() string {
 func (*LaunchComponent) ProtoMessage() {}
 
 func (x *LaunchComponent) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[20]
+	mi := &file_core_wire_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2223,7 +2300,7 @@ func (x *LaunchComponent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LaunchComponent.ProtoReflect.Descriptor instead.
 func (*LaunchComponent) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{20}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *LaunchComponent) GetJob() *Job {
@@ -2275,7 +2352,7 @@ type SlurmSettings struct {
 
 func (x *SlurmSettings) Reset() {
 	*x = SlurmSettings{}
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2287,7 +2364,7 @@ func (x *SlurmSettings) String() string {
 func (*SlurmSettings) ProtoMessage() {}
 
 func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[21]
+	mi := &file_core_wire_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2300,7 +2377,7 @@ func (x *SlurmSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlurmSettings.ProtoReflect.Descriptor instead.
 func (*SlurmSettings) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{21}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SlurmSettings) GetStrict() bool {
@@ -2400,7 +2477,7 @@ type Terminate struct {
 
 func (x *Terminate) Reset() {
 	*x = Terminate{}
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2412,7 +2489,7 @@ func (x *Terminate) String() string {
 func (*Terminate) ProtoMessage() {}
 
 func (x *Terminate) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[22]
+	mi := &file_core_wire_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2425,7 +2502,7 @@ func (x *Terminate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Terminate.ProtoReflect.Descriptor instead.
 func (*Terminate) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{22}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Terminate) GetJob() uint64 {
@@ -2511,7 +2588,7 @@ type SetTimeLimit struct {
 
 func (x *SetTimeLimit) Reset() {
 	*x = SetTimeLimit{}
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2523,7 +2600,7 @@ func (x *SetTimeLimit) String() string {
 func (*SetTimeLimit) ProtoMessage() {}
 
 func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[23]
+	mi := &file_core_wire_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2536,7 +2613,7 @@ func (x *SetTimeLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTimeLimit.ProtoReflect.Descriptor instead.
 func (*SetTimeLimit) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{23}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SetTimeLimit) GetJob() uint64 {
@@ -2577,7 +2654,7 @@ type TimeLimitSupport struct {
 
 func (x *TimeLimitSupport) Reset() {
 	*x = TimeLimitSupport{}
-	mi := &file_core_wire_agent_proto_msgTypes[24]
+	mi := &file_core_wire_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2589,7 +2666,7 @@ func (x *TimeLimitSupport) String() string {
 func (*TimeLimitSupport) ProtoMessage() {}
 
 func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[24]
+	mi := &file_core_wire_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2602,7 +2679,7 @@ func (x *TimeLimitSupport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimeLimitSupport.ProtoReflect.Descriptor instead.
 func (*TimeLimitSupport) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{24}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TimeLimitSupport) GetExcept() []*RunningJob {
@@ -2627,7 +2704,7 @@ type SuspendJob struct {
 
 func (x *SuspendJob) Reset() {
 	*x = SuspendJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[25]
+	mi := &file_core_wire_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2639,7 +2716,7 @@ func (x *SuspendJob) String() string {
 func (*SuspendJob) ProtoMessage() {}
 
 func (x *SuspendJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[25]
+	mi := &file_core_wire_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2652,7 +2729,7 @@ func (x *SuspendJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendJob.ProtoReflect.Descriptor instead.
 func (*SuspendJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{25}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SuspendJob) GetJob() uint64 {
@@ -2704,7 +2781,7 @@ type SignalJob struct {
 
 func (x *SignalJob) Reset() {
 	*x = SignalJob{}
-	mi := &file_core_wire_agent_proto_msgTypes[26]
+	mi := &file_core_wire_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2716,7 +2793,7 @@ func (x *SignalJob) String() string {
 func (*SignalJob) ProtoMessage() {}
 
 func (x *SignalJob) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[26]
+	mi := &file_core_wire_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2729,7 +2806,7 @@ func (x *SignalJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalJob.ProtoReflect.Descriptor instead.
 func (*SignalJob) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{26}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *SignalJob) GetJob() uint64 {
@@ -2778,7 +2855,7 @@ type ReportsAck struct {
 
 func (x *ReportsAck) Reset() {
 	*x = ReportsAck{}
-	mi := &file_core_wire_agent_proto_msgTypes[27]
+	mi := &file_core_wire_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2790,7 +2867,7 @@ func (x *ReportsAck) String() string {
 func (*ReportsAck) ProtoMessage() {}
 
 func (x *ReportsAck) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[27]
+	mi := &file_core_wire_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2803,7 +2880,7 @@ func (x *ReportsAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportsAck.ProtoReflect.Descriptor instead.
 func (*ReportsAck) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{27}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReportsAck) GetJobs() []*RunningJob {
@@ -2837,7 +2914,7 @@ type ReadOutput struct {
 
 func (x *ReadOutput) Reset() {
 	*x = ReadOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[28]
+	mi := &file_core_wire_agent_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2849,7 +2926,7 @@ func (x *ReadOutput) String() string {
 func (*ReadOutput) ProtoMessage() {}
 
 func (x *ReadOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[28]
+	mi := &file_core_wire_agent_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2862,7 +2939,7 @@ func (x *ReadOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutput.ProtoReflect.Descriptor instead.
 func (*ReadOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{28}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReadOutput) GetRequest() uint64 {
@@ -2930,7 +3007,7 @@ type StopOutput struct {
 
 func (x *StopOutput) Reset() {
 	*x = StopOutput{}
-	mi := &file_core_wire_agent_proto_msgTypes[29]
+	mi := &file_core_wire_agent_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +3019,7 @@ func (x *StopOutput) String() string {
 func (*StopOutput) ProtoMessage() {}
 
 func (x *StopOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[29]
+	mi := &file_core_wire_agent_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +3032,7 @@ func (x *StopOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOutput.ProtoReflect.Descriptor instead.
 func (*StopOutput) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{29}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StopOutput) GetRequest() uint64 {
@@ -2979,7 +3056,7 @@ type OutputChunk struct {
 
 func (x *OutputChunk) Reset() {
 	*x = OutputChunk{}
-	mi := &file_core_wire_agent_proto_msgTypes[30]
+	mi := &file_core_wire_agent_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2991,7 +3068,7 @@ func (x *OutputChunk) String() string {
 func (*OutputChunk) ProtoMessage() {}
 
 func (x *OutputChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[30]
+	mi := &file_core_wire_agent_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3004,7 +3081,7 @@ func (x *OutputChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutputChunk.ProtoReflect.Descriptor instead.
 func (*OutputChunk) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{30}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *OutputChunk) GetRequest() uint64 {
@@ -3058,7 +3135,7 @@ type Recall struct {
 
 func (x *Recall) Reset() {
 	*x = Recall{}
-	mi := &file_core_wire_agent_proto_msgTypes[31]
+	mi := &file_core_wire_agent_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3070,7 +3147,7 @@ func (x *Recall) String() string {
 func (*Recall) ProtoMessage() {}
 
 func (x *Recall) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[31]
+	mi := &file_core_wire_agent_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3083,7 +3160,7 @@ func (x *Recall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recall.ProtoReflect.Descriptor instead.
 func (*Recall) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{31}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{32}
 }
 
 type Recalled struct {
@@ -3100,7 +3177,7 @@ type Recalled struct {
 
 func (x *Recalled) Reset() {
 	*x = Recalled{}
-	mi := &file_core_wire_agent_proto_msgTypes[32]
+	mi := &file_core_wire_agent_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3112,7 +3189,7 @@ func (x *Recalled) String() string {
 func (*Recalled) ProtoMessage() {}
 
 func (x *Recalled) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[32]
+	mi := &file_core_wire_agent_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3125,7 +3202,7 @@ func (x *Recalled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recalled.ProtoReflect.Descriptor instead.
 func (*Recalled) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{32}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Recalled) GetResults() []*KeptResult {
@@ -3186,7 +3263,7 @@ type KeptResult struct {
 
 func (x *KeptResult) Reset() {
 	*x = KeptResult{}
-	mi := &file_core_wire_agent_proto_msgTypes[33]
+	mi := &file_core_wire_agent_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3198,7 +3275,7 @@ func (x *KeptResult) String() string {
 func (*KeptResult) ProtoMessage() {}
 
 func (x *KeptResult) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_agent_proto_msgTypes[33]
+	mi := &file_core_wire_agent_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3211,7 +3288,7 @@ func (x *KeptResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptResult.ProtoReflect.Descriptor instead.
 func (*KeptResult) Descriptor() ([]byte, []int) {
-	return file_core_wire_agent_proto_rawDescGZIP(), []int{33}
+	return file_core_wire_agent_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *KeptResult) GetJob() *Job {
@@ -3325,7 +3402,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\bmeasured\x18P \x01(\v2\x16.rowel.v1.MeasurementsR\bmeasured\x127\n" +
 	"\tobstacles\x18Q \x01(\v2\x19.rowel.v1.LaunchObstaclesR\tobstacles\x12!\n" +
 	"\fno_survivors\x18R \x01(\bR\vnoSurvivors\x12A\n" +
-	"\x0fshared_settings\x18S \x01(\v2\x18.rowel.v1.SettingsReportR\x0esharedSettings\"\xbd\x01\n" +
+	"\x0fshared_settings\x18S \x01(\v2\x18.rowel.v1.SettingsReportR\x0esharedSettings\"\xe8\x01\n" +
 	"\x0fLaunchObstacles\x126\n" +
 	"\rmissing_users\x18\x01 \x03(\v2\x11.rowel.v1.JobUserR\fmissingUsers\x12\x1f\n" +
 	"\vspool_hangs\x18\x02 \x01(\bR\n" +
@@ -3333,7 +3410,8 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\vfound_users\x18\x03 \x03(\v2\x11.rowel.v1.JobUserR\n" +
 	"foundUsers\x12\x1d\n" +
 	"\n" +
-	"shuts_down\x18\x04 \x01(\bR\tshutsDown\"/\n" +
+	"shuts_down\x18\x04 \x01(\bR\tshutsDown\x12)\n" +
+	"\x10memory_unlimited\x18\x05 \x01(\bR\x0fmemoryUnlimited\"/\n" +
 	"\aJobUser\x12\x10\n" +
 	"\x03uid\x18\x01 \x01(\rR\x03uid\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"i\n" +
@@ -3425,7 +3503,7 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"\n" +
 	"LeaderTime\x125\n" +
 	"\basked_at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\aaskedAt\x12.\n" +
-	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\x9e\x03\n" +
+	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xde\x03\n" +
 	"\x06Launch\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12+\n" +
 	"\apayload\x18\x02 \x01(\v2\x11.rowel.v1.PayloadR\apayload\x12\x1c\n" +
@@ -3438,7 +3516,13 @@ const file_core_wire_agent_proto_rawDesc = "" +
 	"components\x12'\n" +
 	"\x0fcpus_per_socket\x18\xac\x02 \x03(\rR\rcpusPerSocket\x12\x16\n" +
 	"\x06notice\x18\b \x01(\tR\x06notice\x12.\n" +
-	"\aaccount\x18\t \x01(\v2\x14.rowel.v1.JobAccountR\aaccount\"\xa3\x01\n" +
+	"\aaccount\x18\t \x01(\v2\x14.rowel.v1.JobAccountR\aaccount\x12>\n" +
+	"\x0eearlier_output\x18\n" +
+	" \x01(\v2\x17.rowel.v1.EarlierOutputR\rearlierOutput\"j\n" +
+	"\rEarlierOutput\x12\x18\n" +
+	"\aattempt\x18\x01 \x01(\rR\aattempt\x12'\n" +
+	"\x0fexpired_attempt\x18\x02 \x01(\rR\x0eexpiredAttempt\x12\x16\n" +
+	"\x06shared\x18\x03 \x03(\tR\x06shared\"\xa3\x01\n" +
 	"\x0fLaunchComponent\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12\x1c\n" +
 	"\taddresses\x18\x02 \x03(\tR\taddresses\x12(\n" +
@@ -3572,7 +3656,7 @@ func file_core_wire_agent_proto_rawDescGZIP() []byte {
 
 var (
 	file_core_wire_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 34)
+	file_core_wire_agent_proto_msgTypes  = make([]protoimpl.MessageInfo, 35)
 	file_core_wire_agent_proto_goTypes   = []any{
 		KillCause(0),                  // 0: rowel.v1.KillCause
 		SignalScope(0),                // 1: rowel.v1.SignalScope
@@ -3597,45 +3681,46 @@ var (
 		(*ActiveCheck)(nil),           // 20: rowel.v1.ActiveCheck
 		(*LeaderTime)(nil),            // 21: rowel.v1.LeaderTime
 		(*Launch)(nil),                // 22: rowel.v1.Launch
-		(*LaunchComponent)(nil),       // 23: rowel.v1.LaunchComponent
-		(*SlurmSettings)(nil),         // 24: rowel.v1.SlurmSettings
-		(*Terminate)(nil),             // 25: rowel.v1.Terminate
-		(*SetTimeLimit)(nil),          // 26: rowel.v1.SetTimeLimit
-		(*TimeLimitSupport)(nil),      // 27: rowel.v1.TimeLimitSupport
-		(*SuspendJob)(nil),            // 28: rowel.v1.SuspendJob
-		(*SignalJob)(nil),             // 29: rowel.v1.SignalJob
-		(*ReportsAck)(nil),            // 30: rowel.v1.ReportsAck
-		(*ReadOutput)(nil),            // 31: rowel.v1.ReadOutput
-		(*StopOutput)(nil),            // 32: rowel.v1.StopOutput
-		(*OutputChunk)(nil),           // 33: rowel.v1.OutputChunk
-		(*Recall)(nil),                // 34: rowel.v1.Recall
-		(*Recalled)(nil),              // 35: rowel.v1.Recalled
-		(*KeptResult)(nil),            // 36: rowel.v1.KeptResult
-		(*StepTransit)(nil),           // 37: rowel.v1.StepTransit
-		(*StepAnswer)(nil),            // 38: rowel.v1.StepAnswer
-		(*CommandOutcome)(nil),        // 39: rowel.v1.CommandOutcome
-		(*timestamppb.Timestamp)(nil), // 40: google.protobuf.Timestamp
-		(*RegisterNode)(nil),          // 41: rowel.v1.RegisterNode
-		(*AgentSettings)(nil),         // 42: rowel.v1.AgentSettings
-		(*StepSupport)(nil),           // 43: rowel.v1.StepSupport
-		(*SettingsReport)(nil),        // 44: rowel.v1.SettingsReport
-		(*CheckReport)(nil),           // 45: rowel.v1.CheckReport
-		(*durationpb.Duration)(nil),   // 46: google.protobuf.Duration
-		(*GpuUsage)(nil),              // 47: rowel.v1.GpuUsage
-		(*JobReport)(nil),             // 48: rowel.v1.JobReport
-		(*StepReport)(nil),            // 49: rowel.v1.StepReport
-		(*FailingAttempt)(nil),        // 50: rowel.v1.FailingAttempt
-		(*StepJob)(nil),               // 51: rowel.v1.StepJob
-		(*StepQuery)(nil),             // 52: rowel.v1.StepQuery
-		(*Job)(nil),                   // 53: rowel.v1.Job
-		(*CommandCall)(nil),           // 54: rowel.v1.CommandCall
-		(*SharedSettings)(nil),        // 55: rowel.v1.SharedSettings
-		(*JobAccount)(nil),            // 56: rowel.v1.JobAccount
-		(*Activation)(nil),            // 57: rowel.v1.Activation
-		(*Payload)(nil),               // 58: rowel.v1.Payload
-		(*StepDefaults)(nil),          // 59: rowel.v1.StepDefaults
-		(*Failure)(nil),               // 60: rowel.v1.Failure
-		(*StepRange)(nil),             // 61: rowel.v1.StepRange
+		(*EarlierOutput)(nil),         // 23: rowel.v1.EarlierOutput
+		(*LaunchComponent)(nil),       // 24: rowel.v1.LaunchComponent
+		(*SlurmSettings)(nil),         // 25: rowel.v1.SlurmSettings
+		(*Terminate)(nil),             // 26: rowel.v1.Terminate
+		(*SetTimeLimit)(nil),          // 27: rowel.v1.SetTimeLimit
+		(*TimeLimitSupport)(nil),      // 28: rowel.v1.TimeLimitSupport
+		(*SuspendJob)(nil),            // 29: rowel.v1.SuspendJob
+		(*SignalJob)(nil),             // 30: rowel.v1.SignalJob
+		(*ReportsAck)(nil),            // 31: rowel.v1.ReportsAck
+		(*ReadOutput)(nil),            // 32: rowel.v1.ReadOutput
+		(*StopOutput)(nil),            // 33: rowel.v1.StopOutput
+		(*OutputChunk)(nil),           // 34: rowel.v1.OutputChunk
+		(*Recall)(nil),                // 35: rowel.v1.Recall
+		(*Recalled)(nil),              // 36: rowel.v1.Recalled
+		(*KeptResult)(nil),            // 37: rowel.v1.KeptResult
+		(*StepTransit)(nil),           // 38: rowel.v1.StepTransit
+		(*StepAnswer)(nil),            // 39: rowel.v1.StepAnswer
+		(*CommandOutcome)(nil),        // 40: rowel.v1.CommandOutcome
+		(*timestamppb.Timestamp)(nil), // 41: google.protobuf.Timestamp
+		(*RegisterNode)(nil),          // 42: rowel.v1.RegisterNode
+		(*AgentSettings)(nil),         // 43: rowel.v1.AgentSettings
+		(*StepSupport)(nil),           // 44: rowel.v1.StepSupport
+		(*SettingsReport)(nil),        // 45: rowel.v1.SettingsReport
+		(*CheckReport)(nil),           // 46: rowel.v1.CheckReport
+		(*durationpb.Duration)(nil),   // 47: google.protobuf.Duration
+		(*GpuUsage)(nil),              // 48: rowel.v1.GpuUsage
+		(*JobReport)(nil),             // 49: rowel.v1.JobReport
+		(*StepReport)(nil),            // 50: rowel.v1.StepReport
+		(*FailingAttempt)(nil),        // 51: rowel.v1.FailingAttempt
+		(*StepJob)(nil),               // 52: rowel.v1.StepJob
+		(*StepQuery)(nil),             // 53: rowel.v1.StepQuery
+		(*Job)(nil),                   // 54: rowel.v1.Job
+		(*CommandCall)(nil),           // 55: rowel.v1.CommandCall
+		(*SharedSettings)(nil),        // 56: rowel.v1.SharedSettings
+		(*JobAccount)(nil),            // 57: rowel.v1.JobAccount
+		(*Activation)(nil),            // 58: rowel.v1.Activation
+		(*Payload)(nil),               // 59: rowel.v1.Payload
+		(*StepDefaults)(nil),          // 60: rowel.v1.StepDefaults
+		(*Failure)(nil),               // 61: rowel.v1.Failure
+		(*StepRange)(nil),             // 62: rowel.v1.StepRange
 	}
 )
 
@@ -3643,109 +3728,110 @@ var file_core_wire_agent_proto_depIdxs = []int32{
 	4,   // 0: rowel.v1.AgentMessage.hello:type_name -> rowel.v1.AgentHello
 	7,   // 1: rowel.v1.AgentMessage.heartbeat:type_name -> rowel.v1.Heartbeat
 	12,  // 2: rowel.v1.AgentMessage.reports:type_name -> rowel.v1.JobReports
-	33,  // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
-	37,  // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
-	38,  // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
-	39,  // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
-	35,  // 7: rowel.v1.AgentMessage.recalled:type_name -> rowel.v1.Recalled
-	40,  // 8: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
-	41,  // 9: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
+	34,  // 3: rowel.v1.AgentMessage.output:type_name -> rowel.v1.OutputChunk
+	38,  // 4: rowel.v1.AgentMessage.step:type_name -> rowel.v1.StepTransit
+	39,  // 5: rowel.v1.AgentMessage.step_answer:type_name -> rowel.v1.StepAnswer
+	40,  // 6: rowel.v1.AgentMessage.outcome:type_name -> rowel.v1.CommandOutcome
+	36,  // 7: rowel.v1.AgentMessage.recalled:type_name -> rowel.v1.Recalled
+	41,  // 8: rowel.v1.AgentMessage.sent_at:type_name -> google.protobuf.Timestamp
+	42,  // 9: rowel.v1.AgentHello.node:type_name -> rowel.v1.RegisterNode
 	6,   // 10: rowel.v1.AgentHello.running:type_name -> rowel.v1.RunningJob
 	5,   // 11: rowel.v1.AgentHello.cluster:type_name -> rowel.v1.ClusterBinding
-	27,  // 12: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
-	42,  // 13: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
-	43,  // 14: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
+	28,  // 12: rowel.v1.AgentHello.time_limits:type_name -> rowel.v1.TimeLimitSupport
+	43,  // 13: rowel.v1.AgentHello.settings:type_name -> rowel.v1.AgentSettings
+	44,  // 14: rowel.v1.AgentHello.steps:type_name -> rowel.v1.StepSupport
 	8,   // 15: rowel.v1.AgentHello.obstacles:type_name -> rowel.v1.LaunchObstacles
-	44,  // 16: rowel.v1.AgentHello.shared_settings:type_name -> rowel.v1.SettingsReport
-	40,  // 17: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
-	45,  // 18: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
+	45,  // 16: rowel.v1.AgentHello.shared_settings:type_name -> rowel.v1.SettingsReport
+	41,  // 17: rowel.v1.Heartbeat.sent_at:type_name -> google.protobuf.Timestamp
+	46,  // 18: rowel.v1.Heartbeat.checks:type_name -> rowel.v1.CheckReport
 	10,  // 19: rowel.v1.Heartbeat.measured:type_name -> rowel.v1.Measurements
 	8,   // 20: rowel.v1.Heartbeat.obstacles:type_name -> rowel.v1.LaunchObstacles
-	44,  // 21: rowel.v1.Heartbeat.shared_settings:type_name -> rowel.v1.SettingsReport
+	45,  // 21: rowel.v1.Heartbeat.shared_settings:type_name -> rowel.v1.SettingsReport
 	9,   // 22: rowel.v1.LaunchObstacles.missing_users:type_name -> rowel.v1.JobUser
 	9,   // 23: rowel.v1.LaunchObstacles.found_users:type_name -> rowel.v1.JobUser
-	46,  // 24: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
+	47,  // 24: rowel.v1.Measurements.age:type_name -> google.protobuf.Duration
 	11,  // 25: rowel.v1.Measurements.jobs:type_name -> rowel.v1.JobMeasurement
-	47,  // 26: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
-	48,  // 27: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
-	49,  // 28: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
-	48,  // 29: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
+	48,  // 26: rowel.v1.JobMeasurement.gpu:type_name -> rowel.v1.GpuUsage
+	49,  // 27: rowel.v1.JobReports.reports:type_name -> rowel.v1.JobReport
+	50,  // 28: rowel.v1.JobReports.steps:type_name -> rowel.v1.StepReport
+	49,  // 29: rowel.v1.JobReports.exits:type_name -> rowel.v1.JobReport
 	6,   // 30: rowel.v1.JobReports.cleared:type_name -> rowel.v1.RunningJob
 	13,  // 31: rowel.v1.JobReports.statuses:type_name -> rowel.v1.JobExit
-	50,  // 32: rowel.v1.JobReports.failing:type_name -> rowel.v1.FailingAttempt
+	51,  // 32: rowel.v1.JobReports.failing:type_name -> rowel.v1.FailingAttempt
 	6,   // 33: rowel.v1.JobExit.job:type_name -> rowel.v1.RunningJob
 	18,  // 34: rowel.v1.ControllerMessage.welcome:type_name -> rowel.v1.Welcome
 	22,  // 35: rowel.v1.ControllerMessage.launch:type_name -> rowel.v1.Launch
-	25,  // 36: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
-	30,  // 37: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
-	31,  // 38: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
-	32,  // 39: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
-	28,  // 40: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
-	29,  // 41: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
-	37,  // 42: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
-	51,  // 43: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
+	26,  // 36: rowel.v1.ControllerMessage.terminate:type_name -> rowel.v1.Terminate
+	31,  // 37: rowel.v1.ControllerMessage.ack:type_name -> rowel.v1.ReportsAck
+	32,  // 38: rowel.v1.ControllerMessage.read_output:type_name -> rowel.v1.ReadOutput
+	33,  // 39: rowel.v1.ControllerMessage.stop_output:type_name -> rowel.v1.StopOutput
+	29,  // 40: rowel.v1.ControllerMessage.suspend:type_name -> rowel.v1.SuspendJob
+	30,  // 41: rowel.v1.ControllerMessage.signal:type_name -> rowel.v1.SignalJob
+	38,  // 42: rowel.v1.ControllerMessage.step:type_name -> rowel.v1.StepTransit
+	52,  // 43: rowel.v1.ControllerMessage.step_job:type_name -> rowel.v1.StepJob
 	19,  // 44: rowel.v1.ControllerMessage.checks:type_name -> rowel.v1.Checks
 	21,  // 45: rowel.v1.ControllerMessage.leader_time:type_name -> rowel.v1.LeaderTime
-	52,  // 46: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
-	26,  // 47: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
-	53,  // 48: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
-	24,  // 49: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
-	54,  // 50: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
+	53,  // 46: rowel.v1.ControllerMessage.step_query:type_name -> rowel.v1.StepQuery
+	27,  // 47: rowel.v1.ControllerMessage.time_limit:type_name -> rowel.v1.SetTimeLimit
+	54,  // 48: rowel.v1.ControllerMessage.start_host:type_name -> rowel.v1.Job
+	25,  // 49: rowel.v1.ControllerMessage.slurm:type_name -> rowel.v1.SlurmSettings
+	55,  // 50: rowel.v1.ControllerMessage.call:type_name -> rowel.v1.CommandCall
 	17,  // 51: rowel.v1.ControllerMessage.controllers:type_name -> rowel.v1.ControllerList
-	34,  // 52: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
+	35,  // 52: rowel.v1.ControllerMessage.recall:type_name -> rowel.v1.Recall
 	9,   // 53: rowel.v1.ControllerMessage.look_up:type_name -> rowel.v1.JobUser
-	55,  // 54: rowel.v1.ControllerMessage.shared_settings:type_name -> rowel.v1.SharedSettings
+	56,  // 54: rowel.v1.ControllerMessage.shared_settings:type_name -> rowel.v1.SharedSettings
 	16,  // 55: rowel.v1.ControllerMessage.trial:type_name -> rowel.v1.Trial
 	15,  // 56: rowel.v1.ControllerMessage.component_end:type_name -> rowel.v1.ComponentEnd
-	53,  // 57: rowel.v1.ControllerMessage.launched:type_name -> rowel.v1.Job
-	56,  // 58: rowel.v1.ControllerMessage.host_account:type_name -> rowel.v1.JobAccount
+	54,  // 57: rowel.v1.ControllerMessage.launched:type_name -> rowel.v1.Job
+	57,  // 58: rowel.v1.ControllerMessage.host_account:type_name -> rowel.v1.JobAccount
 	6,   // 59: rowel.v1.ComponentEnd.leader:type_name -> rowel.v1.RunningJob
-	53,  // 60: rowel.v1.ComponentEnd.record:type_name -> rowel.v1.Job
+	54,  // 60: rowel.v1.ComponentEnd.record:type_name -> rowel.v1.Job
 	5,   // 61: rowel.v1.Welcome.cluster:type_name -> rowel.v1.ClusterBinding
 	19,  // 62: rowel.v1.Welcome.checks:type_name -> rowel.v1.Checks
-	55,  // 63: rowel.v1.Welcome.shared_settings:type_name -> rowel.v1.SharedSettings
+	56,  // 63: rowel.v1.Welcome.shared_settings:type_name -> rowel.v1.SharedSettings
 	20,  // 64: rowel.v1.Checks.list:type_name -> rowel.v1.ActiveCheck
 	20,  // 65: rowel.v1.Checks.shadow:type_name -> rowel.v1.ActiveCheck
-	57,  // 66: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
-	40,  // 67: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
-	40,  // 68: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
-	53,  // 69: rowel.v1.Launch.job:type_name -> rowel.v1.Job
-	58,  // 70: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
-	24,  // 71: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
-	23,  // 72: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
-	56,  // 73: rowel.v1.Launch.account:type_name -> rowel.v1.JobAccount
-	53,  // 74: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
-	59,  // 75: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
-	0,   // 76: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
-	13,  // 77: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
-	60,  // 78: rowel.v1.Terminate.failure:type_name -> rowel.v1.Failure
-	6,   // 79: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
-	1,   // 80: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
-	6,   // 81: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
-	61,  // 82: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
-	53,  // 83: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
-	2,   // 84: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
-	56,  // 85: rowel.v1.ReadOutput.account:type_name -> rowel.v1.JobAccount
-	36,  // 86: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
-	53,  // 87: rowel.v1.Recalled.unfinished:type_name -> rowel.v1.Job
-	26,  // 88: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
-	28,  // 89: rowel.v1.Recalled.suspensions:type_name -> rowel.v1.SuspendJob
-	53,  // 90: rowel.v1.Recalled.components:type_name -> rowel.v1.Job
-	25,  // 91: rowel.v1.Recalled.cancellations:type_name -> rowel.v1.Terminate
-	53,  // 92: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
-	48,  // 93: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
-	26,  // 94: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
-	25,  // 95: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
-	28,  // 96: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
-	53,  // 97: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
-	15,  // 98: rowel.v1.KeptResult.component_end:type_name -> rowel.v1.ComponentEnd
-	3,   // 99: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
-	14,  // 100: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
-	100, // [100:101] is the sub-list for method output_type
-	99,  // [99:100] is the sub-list for method input_type
-	99,  // [99:99] is the sub-list for extension type_name
-	99,  // [99:99] is the sub-list for extension extendee
-	0,   // [0:99] is the sub-list for field type_name
+	58,  // 66: rowel.v1.ActiveCheck.activation:type_name -> rowel.v1.Activation
+	41,  // 67: rowel.v1.LeaderTime.asked_at:type_name -> google.protobuf.Timestamp
+	41,  // 68: rowel.v1.LeaderTime.time:type_name -> google.protobuf.Timestamp
+	54,  // 69: rowel.v1.Launch.job:type_name -> rowel.v1.Job
+	59,  // 70: rowel.v1.Launch.payload:type_name -> rowel.v1.Payload
+	25,  // 71: rowel.v1.Launch.slurm:type_name -> rowel.v1.SlurmSettings
+	24,  // 72: rowel.v1.Launch.components:type_name -> rowel.v1.LaunchComponent
+	57,  // 73: rowel.v1.Launch.account:type_name -> rowel.v1.JobAccount
+	23,  // 74: rowel.v1.Launch.earlier_output:type_name -> rowel.v1.EarlierOutput
+	54,  // 75: rowel.v1.LaunchComponent.job:type_name -> rowel.v1.Job
+	60,  // 76: rowel.v1.SlurmSettings.step_defaults:type_name -> rowel.v1.StepDefaults
+	0,   // 77: rowel.v1.Terminate.cause:type_name -> rowel.v1.KillCause
+	13,  // 78: rowel.v1.Terminate.exit:type_name -> rowel.v1.JobExit
+	61,  // 79: rowel.v1.Terminate.failure:type_name -> rowel.v1.Failure
+	6,   // 80: rowel.v1.TimeLimitSupport.except:type_name -> rowel.v1.RunningJob
+	1,   // 81: rowel.v1.SignalJob.scope:type_name -> rowel.v1.SignalScope
+	6,   // 82: rowel.v1.ReportsAck.jobs:type_name -> rowel.v1.RunningJob
+	62,  // 83: rowel.v1.ReportsAck.steps:type_name -> rowel.v1.StepRange
+	54,  // 84: rowel.v1.ReadOutput.job:type_name -> rowel.v1.Job
+	2,   // 85: rowel.v1.ReadOutput.stream:type_name -> rowel.v1.OutputStream
+	57,  // 86: rowel.v1.ReadOutput.account:type_name -> rowel.v1.JobAccount
+	37,  // 87: rowel.v1.Recalled.results:type_name -> rowel.v1.KeptResult
+	54,  // 88: rowel.v1.Recalled.unfinished:type_name -> rowel.v1.Job
+	27,  // 89: rowel.v1.Recalled.time_limits:type_name -> rowel.v1.SetTimeLimit
+	29,  // 90: rowel.v1.Recalled.suspensions:type_name -> rowel.v1.SuspendJob
+	54,  // 91: rowel.v1.Recalled.components:type_name -> rowel.v1.Job
+	26,  // 92: rowel.v1.Recalled.cancellations:type_name -> rowel.v1.Terminate
+	54,  // 93: rowel.v1.KeptResult.job:type_name -> rowel.v1.Job
+	49,  // 94: rowel.v1.KeptResult.report:type_name -> rowel.v1.JobReport
+	27,  // 95: rowel.v1.KeptResult.time_limit:type_name -> rowel.v1.SetTimeLimit
+	26,  // 96: rowel.v1.KeptResult.cancellation:type_name -> rowel.v1.Terminate
+	29,  // 97: rowel.v1.KeptResult.suspension:type_name -> rowel.v1.SuspendJob
+	54,  // 98: rowel.v1.KeptResult.components:type_name -> rowel.v1.Job
+	15,  // 99: rowel.v1.KeptResult.component_end:type_name -> rowel.v1.ComponentEnd
+	3,   // 100: rowel.v1.AgentService.Connect:input_type -> rowel.v1.AgentMessage
+	14,  // 101: rowel.v1.AgentService.Connect:output_type -> rowel.v1.ControllerMessage
+	101, // [101:102] is the sub-list for method output_type
+	100, // [100:101] is the sub-list for method input_type
+	100, // [100:100] is the sub-list for extension type_name
+	100, // [100:100] is the sub-list for extension extendee
+	0,   // [0:100] is the sub-list for field type_name
 }
 
 func init() { file_core_wire_agent_proto_init() }
@@ -3804,7 +3890,7 @@ func file_core_wire_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_agent_proto_rawDesc), len(file_core_wire_agent_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1428,7 +1428,8 @@ type LogsRequest struct {
 	Stream        OutputStream           `protobuf:"varint,3,opt,name=stream,proto3,enum=rowel.v1.OutputStream" json:"stream,omitempty"` // unspecified: both streams, interleaved
 	StdoutOffset  uint64                 `protobuf:"varint,4,opt,name=stdout_offset,json=stdoutOffset,proto3" json:"stdout_offset,omitempty"`
 	StderrOffset  uint64                 `protobuf:"varint,5,opt,name=stderr_offset,json=stderrOffset,proto3" json:"stderr_offset,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,6,opt,name=attempt,proto3" json:"attempt,omitempty"` // that the offsets belong to; any other attempt is sent from its beginning. 0: the current one
+	Attempt       uint32                 `protobuf:"varint,6,opt,name=attempt,proto3" json:"attempt,omitempty"`                            // that the offsets belong to; any other attempt is sent from its beginning. 0: the current one
+	OnlyAttempt   uint32                 `protobuf:"varint,7,opt,name=only_attempt,json=onlyAttempt,proto3" json:"only_attempt,omitempty"` // send this attempt's output, and no later one's; 0: the current one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1501,6 +1502,13 @@ func (x *LogsRequest) GetStderrOffset() uint64 {
 func (x *LogsRequest) GetAttempt() uint32 {
 	if x != nil {
 		return x.Attempt
+	}
+	return 0
+}
+
+func (x *LogsRequest) GetOnlyAttempt() uint32 {
+	if x != nil {
+		return x.OnlyAttempt
 	}
 	return 0
 }
@@ -5979,14 +5987,15 @@ const file_core_wire_api_proto_rawDesc = "" +
 	"\x0ftimeout_seconds\x18\x02 \x01(\rR\x0etimeoutSeconds\"E\n" +
 	"\fWaitResponse\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\bR\x04done\x12!\n" +
-	"\x04jobs\x18\x02 \x03(\v2\r.rowel.v1.JobR\x04jobs\"\xdd\x01\n" +
+	"\x04jobs\x18\x02 \x03(\v2\r.rowel.v1.JobR\x04jobs\"\x80\x02\n" +
 	"\vLogsRequest\x12\"\n" +
 	"\x03ref\x18\x01 \x01(\v2\x10.rowel.v1.JobRefR\x03ref\x12\x16\n" +
 	"\x06follow\x18\x02 \x01(\bR\x06follow\x12.\n" +
 	"\x06stream\x18\x03 \x01(\x0e2\x16.rowel.v1.OutputStreamR\x06stream\x12#\n" +
 	"\rstdout_offset\x18\x04 \x01(\x04R\fstdoutOffset\x12#\n" +
 	"\rstderr_offset\x18\x05 \x01(\x04R\fstderrOffset\x12\x18\n" +
-	"\aattempt\x18\x06 \x01(\rR\aattempt\"\x84\x01\n" +
+	"\aattempt\x18\x06 \x01(\rR\aattempt\x12!\n" +
+	"\fonly_attempt\x18\a \x01(\rR\vonlyAttempt\"\x84\x01\n" +
 	"\fLogsResponse\x12.\n" +
 	"\x06stream\x18\x01 \x01(\x0e2\x16.rowel.v1.OutputStreamR\x06stream\x12\x12\n" +
 	"\x04data\x18\x02 \x01(\fR\x04data\x12\x16\n" +

@@ -370,11 +370,12 @@ type ImportBatch struct {
 	Jobs         []*ImportedJob         `protobuf:"bytes,3,rep,name=jobs,proto3" json:"jobs,omitempty"`
 	Imported     []*ImportPeriod        `protobuf:"bytes,4,rep,name=imported,proto3" json:"imported,omitempty"` // periods of which earlier batches had all jobs
 	// These are set in the batches of a backup, and need feature level 7.
-	Own           []*ImportedJob `protobuf:"bytes,5,rep,name=own,proto3" json:"own,omitempty"` // records of Rowel's own jobs, without steps and without the field imported
-	OwnSteps      []*StepRecord  `protobuf:"bytes,6,rep,name=own_steps,json=ownSteps,proto3" json:"own_steps,omitempty"`
-	BackupIndex   uint64         `protobuf:"varint,7,opt,name=backup_index,json=backupIndex,proto3" json:"backup_index,omitempty"` // of the backup's snapshot; to a follower, the log index at which the leader stores them
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Own            []*ImportedJob `protobuf:"bytes,5,rep,name=own,proto3" json:"own,omitempty"` // records of Rowel's own jobs, without steps and without the field imported
+	OwnSteps       []*StepRecord  `protobuf:"bytes,6,rep,name=own_steps,json=ownSteps,proto3" json:"own_steps,omitempty"`
+	PrunedUnixNano int64          `protobuf:"varint,8,opt,name=pruned_unix_nano,json=prunedUnixNano,proto3" json:"pruned_unix_nano,omitempty"` // jobs that ended up to then were deleted for their age; 0: none
+	BackupIndex    uint64         `protobuf:"varint,7,opt,name=backup_index,json=backupIndex,proto3" json:"backup_index,omitempty"`            // of the backup's snapshot; to a follower, the log index at which the leader stores them
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ImportBatch) Reset() {
@@ -447,6 +448,13 @@ func (x *ImportBatch) GetOwnSteps() []*StepRecord {
 		return x.OwnSteps
 	}
 	return nil
+}
+
+func (x *ImportBatch) GetPrunedUnixNano() int64 {
+	if x != nil {
+		return x.PrunedUnixNano
+	}
+	return 0
 }
 
 func (x *ImportBatch) GetBackupIndex() uint64 {
@@ -614,12 +622,13 @@ func (x *ListBatchesRequest) GetAfter() []byte {
 }
 
 type ListBatchesResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ids           [][]byte               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"` // none: there are no more
-	Last          []byte                 `protobuf:"bytes,2,opt,name=last,proto3" json:"last,omitempty"`
-	Imported      []*ImportPeriod        `protobuf:"bytes,3,rep,name=imported,proto3" json:"imported,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Ids            [][]byte               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"` // none: there are no more
+	Last           []byte                 `protobuf:"bytes,2,opt,name=last,proto3" json:"last,omitempty"`
+	Imported       []*ImportPeriod        `protobuf:"bytes,3,rep,name=imported,proto3" json:"imported,omitempty"`
+	PrunedUnixNano int64                  `protobuf:"varint,4,opt,name=pruned_unix_nano,json=prunedUnixNano,proto3" json:"pruned_unix_nano,omitempty"` // as in ImportBatch
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ListBatchesResponse) Reset() {
@@ -671,6 +680,13 @@ func (x *ListBatchesResponse) GetImported() []*ImportPeriod {
 		return x.Imported
 	}
 	return nil
+}
+
+func (x *ListBatchesResponse) GetPrunedUnixNano() int64 {
+	if x != nil {
+		return x.PrunedUnixNano
+	}
+	return 0
 }
 
 type GetBatchRequest struct {
@@ -1093,14 +1109,15 @@ const file_core_wire_history_proto_rawDesc = "" +
 	"\x12PlanImportResponse\x12\x18\n" +
 	"\amissing\x18\x01 \x03(\rR\amissing\x122\n" +
 	"\bimported\x18\x02 \x03(\v2\x16.rowel.v1.ImportPeriodR\bimported\x12&\n" +
-	"\x0fmax_age_seconds\x18\x03 \x01(\x03R\rmaxAgeSeconds\"\xa1\x02\n" +
+	"\x0fmax_age_seconds\x18\x03 \x01(\x03R\rmaxAgeSeconds\"\xcb\x02\n" +
 	"\vImportBatch\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12$\n" +
 	"\x0eread_unix_nano\x18\x02 \x01(\x03R\freadUnixNano\x12)\n" +
 	"\x04jobs\x18\x03 \x03(\v2\x15.rowel.v1.ImportedJobR\x04jobs\x122\n" +
 	"\bimported\x18\x04 \x03(\v2\x16.rowel.v1.ImportPeriodR\bimported\x12'\n" +
 	"\x03own\x18\x05 \x03(\v2\x15.rowel.v1.ImportedJobR\x03own\x121\n" +
-	"\town_steps\x18\x06 \x03(\v2\x14.rowel.v1.StepRecordR\bownSteps\x12!\n" +
+	"\town_steps\x18\x06 \x03(\v2\x14.rowel.v1.StepRecordR\bownSteps\x12(\n" +
+	"\x10pruned_unix_nano\x18\b \x01(\x03R\x0eprunedUnixNano\x12!\n" +
 	"\fbackup_index\x18\a \x01(\x04R\vbackupIndex\"\x9f\x01\n" +
 	"\vImportedJob\x12\x1f\n" +
 	"\x03job\x18\x01 \x01(\v2\r.rowel.v1.JobR\x03job\x12*\n" +
@@ -1110,11 +1127,12 @@ const file_core_wire_history_proto_rawDesc = "" +
 	"\x0eImportResponse\x12\x16\n" +
 	"\x06stored\x18\x01 \x01(\rR\x06stored\"*\n" +
 	"\x12ListBatchesRequest\x12\x14\n" +
-	"\x05after\x18\x01 \x01(\fR\x05after\"o\n" +
+	"\x05after\x18\x01 \x01(\fR\x05after\"\x99\x01\n" +
 	"\x13ListBatchesResponse\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\fR\x03ids\x12\x12\n" +
 	"\x04last\x18\x02 \x01(\fR\x04last\x122\n" +
-	"\bimported\x18\x03 \x03(\v2\x16.rowel.v1.ImportPeriodR\bimported\"!\n" +
+	"\bimported\x18\x03 \x03(\v2\x16.rowel.v1.ImportPeriodR\bimported\x12(\n" +
+	"\x10pruned_unix_nano\x18\x04 \x01(\x03R\x0eprunedUnixNano\"!\n" +
 	"\x0fGetBatchRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\"9\n" +
 	"\x11GetScriptsRequest\x12$\n" +
