@@ -29,6 +29,11 @@ func (s jobService) report(ctx context.Context, q *wire.ReportRequest) (*wire.Re
 	if !since.Before(until) {
 		return nil, core.Refuse(core.Invalid, "report_period_invalid", since.Format(time.RFC3339), until.Format(time.RFC3339))
 	}
+	if own := s.server.config.Imports; own != nil && !q.GetArchive() {
+		if err := own.History.CheckPeriod(since); err != nil {
+			return nil, err
+		}
+	}
 	report, usages := history.NewReport(since, until), map[string]history.Usages{} // by QOS, or all under ""
 	filter := report.Filter()
 	filter.Users, filter.Accounts, filter.Partitions = q.GetUsers(), q.GetAccounts(), q.GetPartitions()

@@ -73,9 +73,11 @@ func (c *Controller) importSources() []history.Other {
 func (c *Controller) retention() history.Retention {
 	keep := history.Retention{MaxAge: c.config.Accounting.MaxAge, MaxSize: int64(c.config.Accounting.MaxSize)}
 	if c.archiveErr != nil {
-		keep = history.Retention{}
+		keep.Kept = func(context.Context) (history.Mark, error) { return nil, nil } // it has none yet
+		keep.MaxAge = 0
 	}
 	keep.Now = c.pruningTime
+	keep.Room = c.space.spare
 	keep.RerunLife = func() time.Duration { return c.store.View().Rules().Spec().Jobs.RerunEnvironmentLife() }
 	if c.archive != nil {
 		keep.Kept = func(ctx context.Context) (history.Mark, error) {

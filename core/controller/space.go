@@ -3,6 +3,7 @@ package controller
 import (
 	"context"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -122,6 +123,14 @@ func (s *space) low() bool {
 // isTight reports whether it is time to give up what can be made again, before the reserve is reached.
 func (s *space) isTight() bool {
 	return s.size() < 2*s.reserve || s.last.Load().hasFewerInodesThan(fewInodes)
+}
+
+// spare returns the bytes that can be taken before space is tight.
+func (s *space) spare() int64 {
+	if s.last.Load().bytesIn == "" {
+		return math.MaxInt64 / 2
+	}
+	return int64(s.size() - 2*s.reserve)
 }
 
 func (s *space) hasRoomFor(size config.Size) bool { return s.size()-size >= s.reserve }

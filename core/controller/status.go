@@ -74,6 +74,9 @@ func (c *Controller) status() *wire.StatusResponse {
 	if err := c.history.WriteErr(); err != nil {
 		status.Warnings = append(status.Warnings, err.Error())
 	}
+	if warning := c.history.SizeWarning(); warning != "" && c.archive == nil {
+		status.Warnings = append(status.Warnings, warning)
+	}
 	if c.space.low() {
 		status.Warnings = append(status.Warnings, c.space.warning())
 	}

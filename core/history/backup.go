@@ -41,8 +41,17 @@ func (h *History) AwaitComplete(ctx context.Context, index uint64) error {
 // Since returns the records that say what has become of the unsettled jobs of a snapshot.
 func (h *History) Since(saved *state.View) (later []*core.Job, err error) {
 	err = h.db.View(func(tx *bolt.Tx) error {
-		cursor := tx.Bucket(bucketJobs).Cursor()
+		cursor, summarized := tx.Bucket(bucketJobs).Cursor(), summaries{tx: tx}
 		for job := range saved.Unsettled() {
+			attempts, err := summarized.of(job.ID)
+			if err != nil {
+				return err
+			}
+			for _, summary := range attempts {
+				if AttemptOf(summary) >= job.Attempt {
+					later = append(later, summary)
+				}
+			}
 			key, value := cursor.Seek(recordKey(job.ID, job.Attempt))
 			for ; bytes.HasPrefix(key, idPrefix(job.ID)); key, value = cursor.Next() {
 				record, err := decodeRecord(key, value)
@@ -63,6 +72,10 @@ func (h *History) Unrecorded(ctx context.Context, index uint64, jobs []*core.Job
 		return nil, err
 	}
 	err := h.db.View(func(tx *bolt.Tx) error {
+		jobs, err := (&summaries{tx: tx}).without(jobs)
+		if err != nil {
+			return err
+		}
 		for _, job := range jobs {
 			key := recordKey(job.ID, AttemptOf(job))
 			old, err := decodeRecord(key, tx.Bucket(bucketJobs).Get(key))
@@ -151,7 +164,7 @@ func (h *History) exportImports(_ uint64, send func(*wire.ImportBatch) error) er
 			return err
 		}
 		if len(list.GetIds()) == 0 {
-			return send(&wire.ImportBatch{Imported: list.GetImported()})
+			return send(&wire.ImportBatch{Imported: list.GetImported(), PrunedUnixNano: list.GetPrunedUnixNano()})
 		}
 		for _, id := range list.GetIds() {
 			b, err := h.Batch(id)
@@ -170,14 +183,19 @@ func (h *History) exportImports(_ uint64, send func(*wire.ImportBatch) error) er
 // number. With dryRun it only counts them.
 func (h *History) RestoreOwn(in *wire.ImportBatch, dryRun bool) (missing int, err error) {
 	do := func(tx *bolt.Tx) error {
+		summarized := summaries{tx: tx}
 		for _, own := range in.GetOwn() {
 			job, err := wire.ToJob(own.GetJob())
 			if err != nil || !job.State.Terminal() {
 				return core.Refuse(core.Invalid, "history_import_invalid", own.GetJob().GetId(), "it is not a finished job")
 			}
+			isSummarized, err := summarized.has(job)
+			if err != nil {
+				return err
+			}
 			key := recordKey(job.ID, AttemptOf(job))
 			old, err := decodeRecord(key, tx.Bucket(bucketJobs).Get(key))
-			if err == nil && old.SubmittedAt.Equal(job.SubmittedAt) {
+			if isSummarized || (err == nil && old.SubmittedAt.Equal(job.SubmittedAt)) {
 				continue
 			}
 			missing++

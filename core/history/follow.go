@@ -131,6 +131,10 @@ func (f *writer) commit(view *state.View, jobs []*core.Job, steps []core.StepBat
 	var added []core.JobState
 	var missed uint64
 	err := f.history.db.Update(func(tx *bolt.Tx) (err error) {
+		jobs, err := (&summaries{tx: tx}).without(jobs) // a replayed log ends them again
+		if err != nil {
+			return err
+		}
 		added = newStates(tx, jobs)
 		if missed, err = putPayloads(tx, jobs, view, f.previous); err != nil {
 			return err

@@ -184,7 +184,10 @@ func (h *History) fill(ctx context.Context, other Other, after uint64) (records 
 		if len(jobs) == 0 {
 			return records, nil
 		}
-		err = h.db.Update(func(tx *bolt.Tx) error {
+		err = h.db.Update(func(tx *bolt.Tx) (err error) {
+			if jobs, err = (&summaries{tx: tx}).without(jobs); err != nil {
+				return err
+			}
 			for _, job := range jobs {
 				if err := putUnlessOutdated(tx, job); err != nil {
 					return err

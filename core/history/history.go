@@ -55,6 +55,7 @@ type History struct {
 	logger hclog.Logger
 	index  atomic.Uint64         // written by Run's goroutine
 	failed atomic.Pointer[error] // see WriteErr
+	size   atomic.Pointer[size]  // as Prune has last seen it
 	hole   gap
 	ended  *endCounts // a pointer keeps History comparable
 	epoch  string     // random; tells the cursors of Batches from those of another file
@@ -117,7 +118,7 @@ func (h *History) Index() uint64 { return h.index.Load() }
 func (h *History) prepare(tx *bolt.Tx) error {
 	for _, name := range [][]byte{
 		bucketMeta, bucketJobs, bucketEnded, bucketArrays, bucketOrder, bucketSteps, bucketStepOrder,
-		bucketScripts, bucketTexts, bucketTextUses, bucketReruns,
+		bucketScripts, bucketTexts, bucketTextUses, bucketReruns, bucketSummaries, bucketSummarySpans,
 		bucketBatches, bucketBatchIDs, bucketBatchEnds, bucketImported, bucketImportedArrays,
 	} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
@@ -156,4 +157,20 @@ func number(value []byte) uint64 {
 		return 0
 	}
 	return binary.BigEndian.Uint64(value)
+}
+
+// readTime reads a time of the meta bucket; a missing one is zero.
+func readTime(tx *bolt.Tx, key []byte) time.Time {
+	if nanoseconds := number(tx.Bucket(bucketMeta).Get(key)); nanoseconds > 0 {
+		return time.Unix(0, int64(nanoseconds))
+	}
+	return time.Time{}
+}
+
+// raiseTime stores a time in the meta bucket, unless that has a later one.
+func raiseTime(tx *bolt.Tx, key []byte, t time.Time) error {
+	if !t.After(readTime(tx, key)) {
+		return nil
+	}
+	return tx.Bucket(bucketMeta).Put(key, endedPrefix(t))
 }

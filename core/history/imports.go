@@ -32,7 +32,7 @@ func (h *History) Import(in *wire.ImportBatch) (stored int, err error) {
 		return 0, err
 	}
 	err = h.db.Update(func(tx *bolt.Tx) error {
-		if err := addPeriods(tx, in.GetImported()); err != nil || len(in.GetId()) == 0 {
+		if err := errors.Join(addPeriods(tx, in.GetImported()), adoptPruned(tx, in.GetPrunedUnixNano())); err != nil || len(in.GetId()) == 0 {
 			return err
 		}
 		taken, err := h.makeRoom(tx, all)
@@ -110,11 +110,12 @@ func checkImported(m *wire.ImportedJob) (job *core.Job, problem string) {
 
 // makeRoom returns the positions of the jobs to store, and removes their earlier versions.
 func (h *History) makeRoom(tx *bolt.Tx, b *batch) (taken []int, err error) {
+	summarized := &summaries{tx: tx}
 	keys, outdated := map[string]bool{}, map[batchNumber]bool{}
 	for i, job := range b.jobs {
 		key := storedKey(job)
 		at, digest, found := locate(tx, key)
-		if keys[string(key)] || found && digest == job.GetDigest() || isOwn(tx, job.GetId(), job.GetSubmittedUnixNano()) {
+		if keys[string(key)] || found && digest == job.GetDigest() || isOwn(tx, summarized, job.GetId(), job.GetSubmittedUnixNano()) {
 			continue
 		}
 		if found {
@@ -138,23 +139,25 @@ func (h *History) makeRoom(tx *bolt.Tx, b *batch) (taken []int, err error) {
 }
 
 // isOwn reports whether Rowel has a record of its own of a job: it moved from Slurm with its ID and submission time.
-func isOwn(tx *bolt.Tx, id uint64, submitted int64) bool {
+func isOwn(tx *bolt.Tx, summarized *summaries, id uint64, submitted int64) bool {
 	prefix, records := idPrefix(core.JobID(id)), tx.Bucket(bucketJobs).Cursor()
 	for key, value := records.Seek(prefix); bytes.HasPrefix(key, prefix); key, value = records.Next() {
 		if job, err := decodeRecord(key, value); err == nil && job.SubmittedAt.UnixNano() == submitted {
 			return true
 		}
 	}
-	return false
+	attempts, _ := summarized.of(core.JobID(id)) // queries report a corrupt chunk
+	return slices.ContainsFunc(attempts, func(job *core.Job) bool { return job.SubmittedAt.UnixNano() == submitted })
 }
 
 // PlanImport returns the positions of the keys whose jobs Import would store, and the periods that are complete.
 func (h *History) PlanImport(keys []*wire.JobKey) (missing []uint32, imported []*wire.ImportPeriod, err error) {
 	err = h.db.View(func(tx *bolt.Tx) error {
+		summarized := &summaries{tx: tx}
 		for i, key := range keys {
 			id, submitted := key.GetId(), key.GetSubmittedUnixNano()
 			_, digest, found := locate(tx, jobKey(id, submitted))
-			if (!found || digest != key.GetDigest()) && !isOwn(tx, id, submitted) {
+			if (!found || digest != key.GetDigest()) && !isOwn(tx, summarized, id, submitted) {
 				missing = append(missing, uint32(i))
 			}
 		}
@@ -203,21 +206,17 @@ func addPeriods(tx *bolt.Tx, more []*wire.ImportPeriod) error {
 	return tx.Bucket(bucketMeta).Put(keyPeriods, joinPeriods(tx, more))
 }
 
-// pruneBatch drops the oldest batch if all its jobs are beyond the bounds, and returns their number.
-func (h *History) pruneBatch(ctx context.Context, keep Retention, now time.Time) (dropped int, err error) {
+// pruneBatch drops the oldest batch if all its jobs ended before a time, and returns their number.
+func (h *History) pruneBatch(ctx context.Context, keep Retention, oldest time.Time) (dropped int, err error) {
+	var lastEnd time.Time
 	var at batchNumber
 	var head wire.ImportBatch
 	err = h.db.View(func(tx *bolt.Tx) error {
 		key, _ := tx.Bucket(bucketBatchEnds).Cursor().First()
-		if len(key) != 8+numberBytes {
+		if len(key) != 8+numberBytes || bytes.Compare(key, endedPrefix(oldest)) >= 0 {
 			return nil
 		}
-		own, _ := tx.Bucket(bucketEnded).Cursor().First()
-		aged := keep.MaxAge > 0 && bytes.Compare(key, endedPrefix(now.Add(-keep.MaxAge))) < 0
-		excess := keep.MaxSize > 0 && h.used(tx) > keep.MaxSize && (own == nil || bytes.Compare(key, own) < 0)
-		if !aged && !excess {
-			return nil
-		}
+		lastEnd = time.Unix(0, int64(number(key[:8])))
 		at = batchNumber(key[8:])
 		return h.readPart(tx, at, keyBatchHead, &head)
 	})
@@ -231,7 +230,7 @@ func (h *History) pruneBatch(ctx context.Context, keep Retention, now time.Time)
 	}
 	err = h.db.Update(func(tx *bolt.Tx) (err error) {
 		dropped, err = h.remove(tx, at, func([]byte) bool { return true })
-		return err
+		return errors.Join(err, raiseTime(tx, keyPruned, lastEnd))
 	})
 	return dropped, err
 }

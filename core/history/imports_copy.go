@@ -34,7 +34,7 @@ func (h *History) Batches(after []byte) (*wire.ListBatchesResponse, error) {
 	}
 	list := &wire.ListBatchesResponse{Last: after}
 	err := h.db.View(func(tx *bolt.Tx) error {
-		list.Imported = periods(tx)
+		list.Imported, list.PrunedUnixNano = periods(tx), int64(number(tx.Bucket(bucketMeta).Get(keyPruned)))
 		batches := tx.Bucket(bucketBatches).Cursor()
 		key, _ := batches.Seek(append(bytes.Clone(last), 0))
 		for ; len(key) == numberBytes && len(list.Ids) < maxBatchList; key, _ = batches.Next() {
@@ -105,7 +105,7 @@ func (h *History) copyFrom(ctx context.Context, peer Peer, cursor []byte, wanted
 			return cursor, nil
 		}
 		if len(list.GetIds()) == 0 {
-			return cursor, h.copyPeriods(list.GetImported())
+			return cursor, h.copyPeriods(list.GetImported(), list.GetPrunedUnixNano())
 		}
 		copied := 0
 		for _, id := range list.GetIds() {
@@ -140,15 +140,16 @@ func (h *History) copyBatch(ctx context.Context, peer Peer, id []byte) (int, err
 	return h.Import(in)
 }
 
-// copyPeriods writes only if a period is new.
-func (h *History) copyPeriods(list []*wire.ImportPeriod) error {
+// copyPeriods takes over which periods another history has imported, and up to when it has lost jobs that this one never
+// had. It writes only what is new.
+func (h *History) copyPeriods(list []*wire.ImportPeriod, prunedUnixNano int64) error {
 	known := false
 	err := h.db.View(func(tx *bolt.Tx) error {
-		known = slices.Equal(joinPeriods(tx, list), tx.Bucket(bucketMeta).Get(keyPeriods))
+		known = slices.Equal(joinPeriods(tx, list), tx.Bucket(bucketMeta).Get(keyPeriods)) && !lacksPruned(tx, prunedUnixNano)
 		return nil
 	})
 	if err != nil || known {
 		return err
 	}
-	return h.db.Update(func(tx *bolt.Tx) error { return addPeriods(tx, list) })
+	return h.db.Update(func(tx *bolt.Tx) error { return errors.Join(addPeriods(tx, list), adoptPruned(tx, prunedUnixNano)) })
 }

@@ -202,7 +202,7 @@ func TestHistoriesExchangeImportsButNotPrunedOnes(t *testing.T) {
 	if len(left) != 3 || scriptOf(t, b, oldest) != "" || scriptOf(t, b, left[0]) == "" {
 		t.Errorf("after pruning, the history has %v", ids(left))
 	}
-	if dropped, err := b.PruneOnce(t.Context(), history.Retention{MaxSize: 1}, epoch); err != nil || dropped != 3 {
-		t.Errorf("%d pruned by size, %v", dropped, err)
+	if dropped, err := b.PruneOnce(t.Context(), history.Retention{MaxAge: time.Hour}, muchLater); err != nil || dropped != 3 {
+		t.Errorf("%d pruned by age, %v", dropped, err)
 	}
 }

@@ -60,7 +60,11 @@ func (h *History) inOrder(mark Mark, last uint64, limit int, mode onCorrupt) (jo
 				jobs = append(jobs, job)
 			}
 		}
-		return nil
+		jobs, err = mergeSummaries(tx, jobs, mark, end, limit)
+		if n := len(jobs); n > 0 && (n == limit || bytes.Compare(orderKeyOf(jobs[n-1]), next) > 0) {
+			next = orderKeyOf(jobs[n-1])
+		}
+		return err
 	})
 	if err != nil {
 		return nil, mark, fmt.Errorf("read job history in order: %w", err)

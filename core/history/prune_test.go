@@ -34,17 +34,6 @@ func TestOldRecordsAreDropped(t *testing.T) {
 	}
 }
 
-func TestHistoryIsKeptToItsSize(t *testing.T) {
-	h := fillWith(t, 5000)
-	keep := history.Retention{MaxSize: 1 << 20}
-	if dropped := prune(t, h, keep, epoch); dropped == 0 || dropped == 5000 {
-		t.Errorf("%d of 5,000 records were dropped", dropped)
-	}
-	if again := prune(t, h, keep, epoch); again > 500 {
-		t.Errorf("%d more went at the second look", again)
-	}
-}
-
 func TestOnlyWhatIsKeptElsewhereIsDropped(t *testing.T) {
 	_, h := pastOfFour(t)
 	_, mark, err := h.Ended(nil, 1)

@@ -135,10 +135,10 @@ func (h *History) Query(filter Filter) (jobs []*core.Job, truncated bool, err er
 		q.jobs = tx.Bucket(bucketJobs)
 		if len(filter.IDs) > 0 {
 			q.byID(tx.Bucket(bucketArrays))
-			return nil
+		} else {
+			q.byEnd(tx.Bucket(bucketEnded).Cursor())
 		}
-		q.byEnd(tx.Bucket(bucketEnded).Cursor())
-		return nil
+		return q.addSummaries(tx)
 	})
 	if err == nil {
 		err = h.queryImported(&q)
@@ -152,8 +152,8 @@ func (h *History) Query(filter Filter) (jobs []*core.Job, truncated bool, err er
 	return q.found, q.truncated, nil
 }
 
-// Each gives every record that the filter wants to each, the newest end first, and then the imported ones. It reads
-// the former as of one moment, which is kept until they are done. Its Limit and IDs do not count.
+// Each gives every record that the filter wants to each, the newest end first, and then the summaries and the imported ones. It reads
+// all but those as of one moment, which is kept until they are done. Its Limit and IDs do not count.
 func (h *History) Each(filter Filter, each func(*core.Job)) error {
 	q := query{filter: filter, each: func(job *core.Job) {
 		defer markCallerPanic()
@@ -163,7 +163,7 @@ func (h *History) Each(filter Filter, each func(*core.Job)) error {
 	err := h.db.View(func(tx *bolt.Tx) error {
 		q.jobs = tx.Bucket(bucketJobs)
 		q.byEnd(tx.Bucket(bucketEnded).Cursor())
-		return nil
+		return q.addSummaries(tx)
 	})
 	if err == nil {
 		q.filter.IDs = nil

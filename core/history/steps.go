@@ -83,8 +83,8 @@ func putSteps(tx *bolt.Tx, batches []core.StepBatch) error {
 	return nil
 }
 
-// dropSteps deletes up to limit steps of a job record. It returns their number and about how many bytes they took.
-func dropSteps(tx *bolt.Tx, record []byte, limit int) (dropped int, size int64, err error) {
+// dropSteps deletes up to limit steps of a job record. It returns their number.
+func dropSteps(tx *bolt.Tx, record []byte, limit int) (dropped int, err error) {
 	steps := tx.Bucket(bucketSteps)
 	var keys [][]byte
 	cursor := steps.Cursor()
@@ -92,14 +92,12 @@ func dropSteps(tx *bolt.Tx, record []byte, limit int) (dropped int, size int64, 
 		keys = append(keys, bytes.Clone(key))
 	}
 	for _, key := range keys {
-		value := steps.Get(key)
-		size += int64(len(value) + 4*len(key))
-		index, _, _ := decodeStep(key, value) // a corrupt record leaves its order entry, which readers skip
+		index, _, _ := decodeStep(key, steps.Get(key)) // a corrupt record leaves its order entry, which readers skip
 		if err := errors.Join(tx.Bucket(bucketStepOrder).Delete(orderKey(index, key)), steps.Delete(key)); err != nil {
-			return 0, 0, err
+			return 0, err
 		}
 	}
-	return len(keys), size, nil
+	return len(keys), nil
 }
 
 // Steps returns the finished steps of jobs, which must be sorted, in key order and beginning at from. If more is
