@@ -138,8 +138,7 @@ type Pause struct {
 
 	Failure *Failure // nil: none; read it with Job.Failed
 
-	// Rerun is why an automation has had the job run again. This attempt then appends to its output, unless the job has
-	// --open-mode=truncate. Feature level 9.
+	// Rerun is why an automation has had the job run again. Feature level 9.
 	Rerun Message
 
 	EarlierNodes string // host list of the last attempt before this one that had nodes. Feature level 9

@@ -87,6 +87,9 @@ func (s jobService) logs(ctx context.Context, q *wire.LogsRequest, stream *conne
 	if err == nil {
 		err = s.server.jobAccessOf(ctx).checkOutputAccess(job)
 	}
+	if err == nil && q.GetOnlyAttempt() > 0 {
+		job, err = s.server.attemptOutput(ctx, job, q.GetOnlyAttempt())
+	}
 	if err == nil && q.GetFollow() && job.State == core.JobPending {
 		if _, err = s.server.until(ctx, core.JobRef{ID: job.ID}, placed); err == nil {
 			job, err = s.server.oneJob(ctx, s.server.config.View(), ref)
@@ -112,7 +115,7 @@ func (s jobService) logs(ctx context.Context, q *wire.LogsRequest, stream *conne
 		return stream.Send(chunk)
 	})
 	release()
-	if !q.GetFollow() || err != nil && core.KindOf(err) != core.NotFound {
+	if !q.GetFollow() || q.GetOnlyAttempt() > 0 || (err != nil && core.KindOf(err) != core.NotFound) {
 		return err
 	}
 	again, unknown := s.server.requeued(ctx, job)

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/pattern"
 	"github.com/rowelhq/rowel/core/internal/diagnose"
 	"github.com/rowelhq/rowel/core/wire"
 )
@@ -59,8 +60,10 @@ var errEnough = errors.New("enough was read")
 // ReadExcerpt returns a job's output around an offset, or with 0 its end. Its errors are those of ReadOutput.
 func (d *Dispatch) ReadExcerpt(ctx context.Context, job *core.Job, stream wire.OutputStream, around uint64) (diagnose.Excerpt, error) {
 	var e diagnose.Excerpt
-	if job.QueuedAgain() && job.Spec.Output != "" && !job.Spec.On().Append && !keepsOutput(job, d.view().Payload(job.ID)) {
-		return e, nil // the next attempt overwrites it
+	if latest := d.view().Job(job.ID); job.QueuedAgain() && (latest == nil || latest.Attempt > job.Attempt) {
+		next := *job
+		next.Attempt++
+		job = pattern.WithEarlierFiles(job, &next)
 	}
 	ask := &wire.ReadOutput{Stream: stream, Offset: around - min(around, excerptBefore)}
 	if around == 0 {

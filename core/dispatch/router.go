@@ -249,8 +249,8 @@ func (r *router) launch(s *session, view *state.View, job *core.Job) {
 		Slurm:          slurmSettingsOf(view, s.node),
 		Components:     componentsOf(view, job),
 		Account:        account,
+		EarlierOutput:  earlierOutput(view, job, payload),
 	}
-	keepEarlierOutput(launch, job, payload)
 	s.push(&wire.ControllerMessage{Kind: &wire.ControllerMessage_Launch{Launch: launch}})
 	r.sendTimeLimit(s, view, job)
 	r.term.steps.jobs.launched(job)

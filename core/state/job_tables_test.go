@@ -251,3 +251,10 @@ func cronActivation() core.ActivatePlugin {
 	c.Grants = append(c.Grants, "action:"+core.ActionRequeueFinished)
 	return c
 }
+
+func TestOnlyTheJobsOfEntriesRecur(t *testing.T) {
+	r := cronSite(t, feature.Served)
+	r.apply(table("nightly"))
+	entry, plain := r.View().JobTable("ann", cron).Entries[0].Job, r.submit(job())[0]
+	want(t, "recur", []bool{r.View().Recurs(r.View().Job(entry)), r.View().Recurs(r.View().Job(plain))}, []bool{true, false})
+}

@@ -33,3 +33,13 @@ func (v *View) InactiveJobTables() (inactive []InactiveTables) {
 	}
 	return inactive
 }
+
+// Recurs reports whether a job is that of an entry in one of its user's tables.
+func (v *View) Recurs(job *core.Job) bool {
+	for table := range db.JobTables.All(v.state.Read(), db.OwnerKey(job.Spec.User)) {
+		if slices.ContainsFunc(table.Entries, func(e core.TableEntry) bool { return e.Job == job.ID }) {
+			return true
+		}
+	}
+	return false
+}

@@ -31,7 +31,10 @@ func TestJobWhoseOtherRanksHangIsBlamedAndRerunLikeOneThatExits(t *testing.T) {
 
 	s.wantAttempts(id, "NODE_FAIL|n[1-2]|n2", "COMPLETED|n[1,3]|")
 	wantInOrder(t, "explain", s.rowel("explain", id.String()), "NODE_FAIL", "node n2 has failed", "task 1 of step 0 on n2", "not billed")
-	wantInOrder(t, "the output", s.contents(id.String()+".out"), "CUDA error", "runs again, because node n2 has failed: check command")
+	wantInOrder(t, "the first attempt's output", s.rowel("logs", id.String(), "--attempt=1"), "CUDA error")
+	if output := s.contents(id.String() + ".out"); output != "" {
+		t.Errorf("the job's file has more than the last attempt's output: %q", output)
+	}
 	wantInOrder(t, "the node", s.rowel("node", "show", "n2"), fmt.Sprint("Fault=command Attempts=1 LastJob=", id))
 	s.awaitFile("mail", "Requeued", 1)
 	wantInOrder(t, "the mail", s.contents("mail"), "fault was that of node n2", "CUDA error")

@@ -140,7 +140,7 @@ func (j *job) createOutput(f outputFile, acc account) (*os.File, error) {
 		return pipe, nil
 	}
 	flags := unix.O_WRONLY | unix.O_CREAT | unix.O_APPEND
-	if !j.info.Spec.On().Append {
+	if !j.appendsTo(f.path) {
 		flags |= unix.O_TRUNC
 	}
 	mode := uint32(0o644)

@@ -45,7 +45,7 @@ func (j *job) noteOpened(f outputFile, file *os.File) {
 	if file != nil {
 		info, err = statCached(file)
 	}
-	hasPrivateText := j.info.Spec.On().Append && info.Size > 0 && info.Mode&unix.S_IROTH == 0 // not of this attempt
+	hasPrivateText := j.appendsTo(f.path) && info.Size > 0 && info.Mode&unix.S_IROTH == 0 // not of this attempt
 	if err == nil && !hasPrivateText {
 		err = j.spool.NoteOpened(j.attempt, f.stream, fileID(&info))
 	}

@@ -106,9 +106,6 @@ func (j *job) runScript(acc account, tmp string) core.JobReport {
 		return j.launchFailure(err)
 	}
 	j.watchOutput(c)
-	if line, file := j.order.GetLaunch().GetNotice(), j.noticeFile(c); line != "" && file != nil {
-		_ = writeText(j.briefly(), file, line+"\n") // the job's record says so too
-	}
 	p, err := j.start(c)
 	if p == nil {
 		_ = j.closeFiles(c) // nothing was written

@@ -249,6 +249,18 @@ func (j *job) openFiles(c *command, acc account) (err error) {
 	if c.stdin, err = j.openInput(acc); err != nil {
 		return fmt.Errorf("standard input: %w", err)
 	}
+	var notKept []error
+	for _, f := range slices.Compact([]outputFile{stdout, stderr}) {
+		if f.spool {
+			continue
+		}
+		err := j.untilStopped().Do(f.path, func() error { return j.moveEarlierOutput(acc, f.path) })
+		if errors.As(err, new(notKeptError)) {
+			notKept = append(notKept, err)
+		} else if err != nil {
+			return fmt.Errorf("output file: %w", err)
+		}
+	}
 	if c.stdout, err = j.createOutput(stdout, acc); err != nil {
 		return fmt.Errorf("output file: %w", err)
 	}
@@ -257,6 +269,9 @@ func (j *job) openFiles(c *command, acc account) (err error) {
 		if c.stderr, err = j.createOutput(stderr, acc); err != nil {
 			return fmt.Errorf("error file: %w", err)
 		}
+	}
+	for _, err := range notKept {
+		j.tell(*c, fmt.Sprintf("rowel: warning: %v\n", err))
 	}
 	return nil
 }

@@ -31,6 +31,13 @@ func (c *Client) Logs(ctx context.Context, ref core.JobRef, which wire.OutputStr
 	return c.logs(ctx, &wire.LogsRequest{Ref: wire.FromJobRef(ref), Follow: follow, Stream: which}, each)
 }
 
+// AttemptLogs is Logs for one attempt of a job that was requeued. The first attempt is 1.
+func (c *Client) AttemptLogs(
+	ctx context.Context, ref core.JobRef, attempt uint32, which wire.OutputStream, each func(wire.OutputStream, []byte) error,
+) error {
+	return c.logs(ctx, &wire.LogsRequest{Ref: wire.FromJobRef(ref), OnlyAttempt: attempt, Stream: which}, each)
+}
+
 func (c *Client) logs(ctx context.Context, request *wire.LogsRequest, each func(wire.OutputStream, []byte) error) error {
 	ref, follow := wire.ToJobRef(request.GetRef()), request.GetFollow()
 	var callbackErr error // never retried
@@ -38,6 +45,10 @@ func (c *Client) logs(ctx context.Context, request *wire.LogsRequest, each func(
 		progressed := false
 		err := call(ctx, c, func(ctx context.Context, e *endpoint) error {
 			return receive(ctx, e.JobService().Logs, request, func(chunk *wire.LogsResponse) bool {
+				if only := request.GetOnlyAttempt(); only > 0 && chunk.GetAttempt() != only {
+					callbackErr = core.Errorf(core.Conflict, "the leader cannot send the output of attempt %d: upgrade it", only)
+					return false
+				}
 				if callbackErr = each(chunk.GetStream(), chunk.GetData()); callbackErr != nil {
 					return false
 				}
