@@ -100,6 +100,9 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 	}
 	daemon := program.Daemon{Commands: dir.CommandsDir(), Socket: localsock.InSpool(dir.Dir())}
 	cfg.Commands = machine.withBuiltInCommands(cfg.Commands)
+	if cfg.GPUUsage == nil && machine.capacity.Gres.Count(core.GresGPU) > 0 {
+		cfg.GPUUsage = builtInMeters(cfg.Commands)
+	}
 	for i := range cfg.Commands {
 		cfg.Commands[i].Env = daemon.Env(cfg.Commands[i].Env)
 	}
@@ -142,8 +145,12 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 	if err := a.tryGroups(); err != nil {
 		return nil, err
 	}
-	if err := a.tryIsolation(); err != nil {
+	lack, err := machine.isolate(dir.Dir(), a.groups)
+	if err != nil {
 		return nil, err
+	}
+	if lack != "" {
+		a.lacks = append(a.lacks, lack)
 	}
 	if err := a.tryMounts(); err != nil {
 		return nil, err
@@ -154,6 +161,8 @@ func New(cfg Config, dial Dialer, logger hclog.Logger) (*Agent, error) {
 	}
 	return a, nil
 }
+
+const takesNoJobs = `the node takes no jobs without a memory cgroup, unless agent.control_groups is "auto" or "off"`
 
 // tryGroups finds out whether jobs can have cgroups, and which limits those cannot enforce.
 func (a *Agent) tryGroups() error {
@@ -169,6 +178,10 @@ func (a *Agent) tryGroups() error {
 	a.shares.confined = a.groups && !slices.Contains(host.Lacks(), "cpuset")
 	if len(a.lacks) > 0 && a.cfg.Groups == GroupsRequired {
 		return core.Errorf(core.Invalid, "cgroups are required: %s", a.lacks[0])
+	}
+	if a.cfg.Groups == GroupsExpected && (!a.groups || slices.Contains(host.Lacks(), "memory")) {
+		a.obstacles.memoryUnlimited = true // the agent runs on, for the jobs that the node has
+		a.lacks = append(a.lacks, takesNoJobs)
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ type Config struct {
 
 	Commands []checkup.Command // that health checks and automations can be granted
 
-	GPUUsage         []string      // the names of the Commands that measure GPUs
+	GPUUsage         []string      // the names of the Commands that measure GPUs; nil: the built-in ones
 	GPUUsageInterval time.Duration // 0: ten seconds
 
 	Limits  plugin.Limits // of the checks that are asked here
@@ -109,6 +109,7 @@ type GroupUse string
 
 // The uses of control groups.
 const (
+	GroupsExpected GroupUse = "expected" // like GroupsAuto, but an agent that cannot limit memory takes no jobs
 	GroupsAuto     GroupUse = "auto"     // jobs have them where the machine does
 	GroupsOff      GroupUse = "off"      // no job has one
 	GroupsRequired GroupUse = "required" // without all that it needs of them the agent does not start

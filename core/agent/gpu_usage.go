@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/agent/checkup"
 	"github.com/rowelhq/rowel/core/agent/internal/smi"
 	"github.com/rowelhq/rowel/core/agent/spool"
 	"github.com/rowelhq/rowel/core/internal/program"
@@ -35,6 +36,16 @@ func (m *gpuMeter) of(attempt spool.Attempt) spool.GPUUsage {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.jobs[attempt]
+}
+
+// builtInMeters returns the names of the built-in commands that measure this machine's GPUs.
+func builtInMeters(commands []checkup.Command) (names []string) {
+	for _, c := range commands {
+		if c.Name == core.BuiltInCommandPrefix+"nvidia-smi" || c.Name == core.BuiltInCommandPrefix+"amd-smi" {
+			names = append(names, c.Name)
+		}
+	}
+	return names
 }
 
 // measureGPUsLoop samples the jobs' GPUs and energy until ctx is done.

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/agent/cgroup"
 	"github.com/rowelhq/rowel/core/agent/internal/gpu"
 	"github.com/rowelhq/rowel/core/agent/internal/sysfs"
 	"github.com/rowelhq/rowel/core/agent/internal/topology"
@@ -22,7 +21,7 @@ type Hardware struct {
 	ReservedCPUs      string // a list such as "0-1" that jobs do not get
 	ReservedMemoryMiB uint64 // subtracted from the memory that is offered
 	GPUVendor         string // "nvidia", "amd" or "intel"; empty: detected
-	IsolateGPUs       bool   // block other jobs' GPUs with the devices cgroup
+	IsolateGPUs       *bool  // block other jobs' GPUs with the devices cgroup; nil: if that works
 	GPUUUIDs          bool   // name GPUs by UUID in the vendors' variables
 
 	GPULinks *GPULinks // nil: detected
@@ -42,6 +41,7 @@ type machine struct {
 	threads   uint32        // per core, as the scheduler counts them
 	simulated bool          // cpus are not this machine's
 	devices   *gpu.Inventory
+	isolated  bool   // jobs cannot open each other's GPUs
 	imexMajor uint32 // of the channels' devices; 0: jobs get none
 	lacks     []string
 	vendors   []string // of the GPUs that were found
@@ -166,9 +166,9 @@ func (m *machine) inspectGPUs(offerNone bool) error {
 	}
 	m.divideGPUs()
 	m.withdraw(m.devices.Faulty)
-	if m.IsolateGPUs && !m.devices.CanIsolate() {
-		return core.Errorf(core.Invalid, "agent.isolate_gpus requires the device files of all GPUs (%d offered, %d detected): "+
-			"load the driver before the agent starts", m.capacity.Gres.Count("gpu"), len(found))
+	if m.mustIsolate() && !m.devices.CanIsolate() { // no error of the configuration, so systemd starts the agent again
+		return core.Errorf(core.Unavailable, "agent.isolate_gpus requires the device files of all GPUs (%d offered, %d detected): "+
+			"load the driver", m.capacity.Gres.Count("gpu"), len(found))
 	}
 	return nil
 }
@@ -201,26 +201,4 @@ func (m *machine) withdraw(gpus core.Gres) {
 	}
 	m.capacity.Gres = m.capacity.Gres.Minus(gpus)
 	m.capacity = m.capacity.Divided()
-}
-
-// tryIsolation checks that cgroups can block GPUs, if that is configured.
-func (a *Agent) tryIsolation() error {
-	if !a.cfg.Hardware.IsolateGPUs {
-		return nil
-	}
-	if !a.groups {
-		return core.Errorf(core.Invalid, "agent.isolate_gpus requires cgroups: %s", a.lacks[0])
-	}
-	return a.shares.tryDeviceFilter(a.spool.Dir())
-}
-
-func (m *machine) tryDeviceFilter(spoolDir string) error {
-	host, err := cgroup.Open(spoolDir)
-	if err == nil {
-		err = host.TryLimits(cgroup.Limits{DeniedDevices: strings.Join(m.devices.Denied(nil), ",")})
-	}
-	if err != nil {
-		return core.Errorf(core.Invalid, "agent.isolate_gpus requires the devices cgroup: %w", err)
-	}
-	return nil
 }

@@ -83,23 +83,24 @@ func (m *machine) describe(d *wire.Device) InspectedGPU {
 // unenforced lists the limits that this process could not put on jobs.
 func (m *machine) unenforced(use GroupUse) []string {
 	lacks, owner := []string{}, rand.Text() // not the spool, whose agent sweeps its cgroups
-	if use == GroupsOff {
-		lacks = append(lacks, "cgroups are disabled: memory, CPU and process limits of jobs are not enforced")
-	} else if _, lack := cgroup.Probe(owner); lack != "" {
+	var host *cgroup.Host
+	lack := "cgroups are disabled: memory, CPU and process limits of jobs are not enforced"
+	if use != GroupsOff {
+		host, lack = cgroup.Probe(owner)
+	}
+	if lack != "" {
 		lacks = append(lacks, lack)
+	}
+	if use == GroupsExpected && (host == nil || slices.Contains(host.Lacks(), "memory")) {
+		lacks = append(lacks, takesNoJobs)
 	}
 	if len(m.cpus) == 0 || m.simulated {
 		lacks = append(lacks, "jobs are not bound to CPUs: the node offers CPUs that this machine does not have")
 	}
-	switch {
-	case m.IsolateGPUs && use == GroupsOff:
-		lacks = append(lacks, "the agent would not start: agent.isolate_gpus requires cgroups")
-	case m.IsolateGPUs:
-		if err := m.tryDeviceFilter(owner); err != nil {
-			lacks = append(lacks, "the agent would not start: "+err.Error())
-		}
-	case m.capacity.Gres.Count(core.GresGPU) > 0:
-		lacks = append(lacks, "a job can open other jobs' GPUs: set agent.isolate_gpus")
+	if lack, err := m.isolate(owner, host != nil); err != nil {
+		lacks = append(lacks, "the agent would not start: "+err.Error())
+	} else if lack != "" {
+		lacks = append(lacks, lack)
 	}
 	if m.capacity.Shards != "" {
 		lacks = append(lacks, "the memory of a shared GPU is not isolated")

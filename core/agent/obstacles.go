@@ -29,6 +29,8 @@ type obstacles struct {
 	logger   hclog.Logger
 	findUser func(uid uint32) error
 
+	memoryUnlimited bool // set before the agent runs
+
 	hungCalls atomic.Int32  // on the spool
 	lateCalls atomic.Int32  // that awaitSpool has left behind
 	answered  chan struct{} // holds a token while an answer waits for a heartbeat
@@ -179,12 +181,14 @@ func (o *obstacles) shutsDown() bool { return time.Since(o.shutdownAt) < shutdow
 func (o *obstacles) message() *wire.LaunchObstacles {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	m := &wire.LaunchObstacles{SpoolHangs: o.hungCalls.Load() > 0, FoundUsers: o.found, ShutsDown: o.shutsDown()}
+	m := &wire.LaunchObstacles{
+		SpoolHangs: o.hungCalls.Load() > 0, FoundUsers: o.found, ShutsDown: o.shutsDown(), MemoryUnlimited: o.memoryUnlimited,
+	}
 	o.found = nil
 	for uid, user := range o.missing {
 		m.MissingUsers = append(m.MissingUsers, &wire.JobUser{Uid: uid, Name: user.name})
 	}
-	if !m.SpoolHangs && !m.ShutsDown && len(m.MissingUsers)+len(m.FoundUsers) == 0 {
+	if !m.SpoolHangs && !m.ShutsDown && !m.MemoryUnlimited && len(m.MissingUsers)+len(m.FoundUsers) == 0 {
 		return nil
 	}
 	return m

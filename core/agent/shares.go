@@ -52,14 +52,14 @@ func (s *shares) take(attempt spool.Attempt, d demand) (share *wire.Share, moved
 	defer s.mu.Unlock()
 	share = &wire.Share{
 		Devices: s.pickDevices(d), HidesGpus: s.capacity.Gres.Count("gpu") > 0, GpuVendors: s.devices.Vendors,
-		Confined: s.confined || s.simulated, Simulated: s.simulated, Isolated: s.IsolateGPUs,
+		Confined: s.confined || s.simulated, Simulated: s.simulated, Isolated: s.isolated,
 		Remote: d.remote, SharesCpus: d.shared, Shards: d.shardsOfGPUs, GrantedCpus: d.CPUs,
 		Strict: true, // it selects today's behaviour in the programs of 0.7.0
 	}
 	for _, held := range d.Shards.Items() {
 		share.Shards, share.SharedGpu = uint32(held.Count), uint32(held.Device)
 	}
-	if s.IsolateGPUs {
+	if s.isolated {
 		share.DeniedDevices = s.devices.Denied(share.Devices)
 	}
 	if s.ReservedMemoryMiB > 0 {

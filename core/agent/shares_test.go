@@ -190,7 +190,7 @@ func TestImpossibleHardwareSettingsAreRefused(t *testing.T) {
 		"no memory left":   {Capacity: core.Resources{MemoryMiB: 5}, Hardware: Hardware{ReservedMemoryMiB: 5}},
 		"hardware_root":    {Hardware: Hardware{Root: t.TempDir()}},
 		"invalid CPU list": {Hardware: Hardware{ReservedCPUs: "1-"}},
-		"0 detected":       {Capacity: core.Resources{Gres: "gpu:1"}, Hardware: Hardware{Root: root, IsolateGPUs: true}},
+		"0 detected":       {Capacity: core.Resources{Gres: "gpu:1"}, Hardware: Hardware{Root: root, IsolateGPUs: new(true)}},
 	} {
 		if _, err := inspect(cfg); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)

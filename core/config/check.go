@@ -209,10 +209,12 @@ func (k *checker) agent() {
 	if _, err := ParseGPULinks(k.Agent.GPULinks); err != nil {
 		k.addf("agent.gpu_links", "%v", err)
 	}
-	if k.Agent.IsolateGPUs && k.Agent.Groups == GroupsOff {
+	if isolates := k.Agent.IsolateGPUs; isolates != nil && *isolates && k.Agent.Groups == GroupsOff {
 		k.addf("agent.isolate_gpus", "requires cgroups, but agent.control_groups is off")
 	}
-	k.oneOf("agent.control_groups", k.Agent.Groups, GroupsAuto, GroupsOff, GroupsRequired)
+	if k.Agent.Groups != "" {
+		k.oneOf("agent.control_groups", k.Agent.Groups, GroupsAuto, GroupsOff, GroupsRequired)
+	}
 	if k.Agent.MaxProcs < 0 {
 		k.addf("agent.max_processes", "must be positive, or 0 for no limit, not %d", k.Agent.MaxProcs)
 	}

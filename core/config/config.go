@@ -130,19 +130,19 @@ type Agent struct {
 	SpoolDir    string            `hcl:"spool_dir"`
 	CPUs        int               `hcl:"cpus"`
 	Memory      Size              `hcl:"memory"`
-	Gres        string            `hcl:"gres"`      // empty: the machine's GPUs; "none"
-	KillWait    time.Duration     `hcl:"kill_wait"` // from SIGTERM to SIGKILL
-	TmpDir      string            `hcl:"tmp_dir"`   // of jobs; empty: /var/tmp
-	Groups      string            `hcl:"control_groups"`
-	MaxProcs    int               `hcl:"max_processes"` // of one job; 0: any number
-	MaxOutput   Size              `hcl:"max_output"`    // in the spool; 0: any
+	Gres        string            `hcl:"gres"`           // empty: the machine's GPUs; "none"
+	KillWait    time.Duration     `hcl:"kill_wait"`      // from SIGTERM to SIGKILL
+	TmpDir      string            `hcl:"tmp_dir"`        // of jobs; empty: /var/tmp
+	Groups      string            `hcl:"control_groups"` // empty: as auto, but a root agent that cannot limit memory takes no jobs
+	MaxProcs    int               `hcl:"max_processes"`  // of one job; 0: any number
+	MaxOutput   Size              `hcl:"max_output"`     // in the spool; 0: any
 
 	UnkillableTimeout time.Duration `hcl:"unkillable_timeout"` // from SIGKILL to draining the node
 
 	ReservedCPUs   string `hcl:"reserved_cpus"` // a list such as "0-1"
 	ReservedMemory Size   `hcl:"reserved_memory"`
-	GPUVendor      string `hcl:"gpu_vendor"` // empty: detected
-	IsolateGPUs    bool   `hcl:"isolate_gpus"`
+	GPUVendor      string `hcl:"gpu_vendor"`   // empty: detected
+	IsolateGPUs    *bool  `hcl:"isolate_gpus"` // nil: where cgroups allow it
 	GPUUUIDs       bool   `hcl:"gpu_uuids"`
 	HardwareRoot   string `hcl:"hardware_root"` // contains sys and proc; empty: /
 
@@ -152,7 +152,7 @@ type Agent struct {
 	IMEXChannels   int      `hcl:"imex_channels"`    // 0: jobs get none of their own
 
 	GPULinks         []string      `hcl:"gpu_links"`          // see ParseGPULinks; empty: detected
-	GPUUsage         []string      `hcl:"gpu_usage"`          // names of commands
+	GPUUsage         []string      `hcl:"gpu_usage"`          // names of commands; nil: the built-in ones
 	GPUUsageInterval time.Duration `hcl:"gpu_usage_interval"` // 0: the agent's default
 
 	DirectLinks bool   `hcl:"direct_links"` // false: step traffic uses the relay through the leader
@@ -302,7 +302,7 @@ func Default() *Config {
 		Probes:  Listener{Enabled: true, Listen: ":6823"},
 		Metrics: Listener{Enabled: true, Listen: "127.0.0.1:6822"},
 		Log:     Log{Level: "info", Format: "text"},
-		Agent:   Agent{KillWait: 30 * time.Second, UnkillableTimeout: time.Minute, Groups: GroupsAuto, MaxProcs: 16384, MaxOutput: 4 * GiB, DirectLinks: true},
+		Agent:   Agent{KillWait: 30 * time.Second, UnkillableTimeout: time.Minute, MaxProcs: 16384, MaxOutput: 4 * GiB, DirectLinks: true},
 		Hooks:   Hooks{Timeout: time.Minute},
 		Plugins: Plugins{
 			Memory: 256 * MiB, Fuel: 20_000, Deadline: 5 * time.Second, Answer: 32 * MiB, Verdict: 64 * KiB, LogLines: 600,

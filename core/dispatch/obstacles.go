@@ -43,6 +43,8 @@ func (s *session) takeObstacles(obstacles *wire.LaunchObstacles) {
 		Found:      s.knownUsers(obstacles.GetFoundUsers()),
 		SpoolHangs: obstacles.GetSpoolHangs(),
 		ShutsDown:  obstacles.GetShutsDown(),
+
+		MemoryUnlimited: obstacles.GetMemoryUnlimited(),
 	})
 }
 

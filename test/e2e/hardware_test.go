@@ -127,7 +127,7 @@ func TestPlacementOnTwoSockets(t *testing.T) {
 		{"--gpus=2 --ntasks-per-gpu=2", "srun $gpus", "0: 0|1: 0|2: 1|3: 1"},
 		{"-n2 --gres=gpu:2 --gpus-per-node=2 --gpu-bind=map_gpu:1,0", "srun $gpus", "0: 1|1: 0"},
 		{"-n2 --gres=gpu:2", "srun --tres-bind=gres/gpu:per_task:1 $gpus", "0: 0|1: 1"},
-		{"--gres=gpu:2", "srun --gres=none $gpus; env | grep -c ROCR", "0|0: "},
+		{"--gres=gpu:2", "srun --gres=none $gpus; env | grep -c ROCR", "0|0: NoDevFiles"},
 		{"--gres=gpu:2", "CUDA_VISIBLE_DEVICES=1 srun $gpus; CUDA_VISIBLE_DEVICES=3 srun $gpus", "0: 0,1|0: 0,1"},
 	})
 }
@@ -154,10 +154,10 @@ func TestIsolatedJobOpensOnlyItsOwnGPU(t *testing.T) {
 	}
 	const script = `srun sh -c 'echo $SLURM_STEP_GPUS $ROCR_VISIBLE_DEVICES $CUDA_VISIBLE_DEVICES ` +
 		`$(for d in zero full; do head -c1 /dev/$d >/dev/null 2>&1 && echo $d; done)'`
-	hardwareCluster(t, tree, "isolate_gpus = true").runHardwareCases([]hardwareCase{
+	hardwareCluster(t, tree).runHardwareCases([]hardwareCase{
 		{"--gres=gpu:full:1", script, "0: 1 0 full"},
 		{"--gres=gpu:zero:1", script, "0: 0 0 zero"},
-		{"", script, "0:"},
+		{"", script, "0: NoDevFiles"},
 		{"--gres=gpu:2", script, "0: 0,1 0,1 zero full"},
 	})
 }

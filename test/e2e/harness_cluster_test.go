@@ -138,6 +138,9 @@ func (c *cluster) addAgent(name string, cpus int, settings ...string) *process {
 	if !strings.Contains(strings.Join(settings, "\n"), "kill_wait") {
 		settings = append([]string{`kill_wait = "1s"`}, settings...)
 	}
+	if !strings.Contains(strings.Join(settings, "\n"), "control_groups") {
+		settings = append([]string{`control_groups = "auto"`}, settings...) // the tests also run as root in a container
+	}
 	text := fmt.Sprintf("name = %q\ndata_dir = %q\n%s\nagent {\n  controllers = %s\n  cpus = %d\n  memory = \"8GiB\"\n%s\n}\n",
 		name, filepath.Join(c.dir, name), c.secure.settings("agent", name), hclList(c.addresses()), cpus, strings.Join(settings, "\n"))
 	config := writeFile(c.t, c.dir, name+".hcl", text, 0o644)

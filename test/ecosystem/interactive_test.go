@@ -32,7 +32,7 @@ func TestInteractiveStep(t *testing.T) {
 		salloc -N2`, `n0 4294967290 4 2 1 0 no
 0: 0 2 1: 0 2 2: 0 2 3: 0 2
 1.interactive
-n0 4294967290 unset 1 1 none no
+n0 4294967290 unset 1 1 NoDevFiles no
 0: 0
 2.interactive
 here

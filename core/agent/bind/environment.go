@@ -29,6 +29,9 @@ func JobVariables(share *wire.Share) []string {
 
 // HookVariables returns the job's GPU variables for the prolog and epilog, which run outside its cgroup.
 func HookVariables(share *wire.Share) []string {
+	if len(gpusOf(share)) == 0 { // a hook may examine the node's
+		return nil
+	}
 	return GPUVariables(&wire.Share{
 		Devices: share.GetDevices(), HidesGpus: share.GetHidesGpus(), GpuVendors: share.GetGpuVendors(),
 	})
@@ -37,28 +40,17 @@ func HookVariables(share *wire.Share) []string {
 // GPUVariables returns the GPU variables of a process in the job's cgroup.
 func GPUVariables(share *wire.Share) []string {
 	gpus := gpusOf(share)
-	if !share.GetHidesGpus() || len(gpus) == 0 {
+	if !share.GetHidesGpus() {
 		return nil
+	}
+	if len(gpus) == 0 {
+		return vendorVariables(share, nil)
 	}
 	variables := slices.Concat(twins("JOB_GPUS", indices(gpus)), twins("GPUS_ON_NODE", strconv.Itoa(len(gpus))))
 	if shards := share.GetShards(); shards > 0 {
 		variables = append(variables, twins("SHARDS_ON_NODE", strconv.Itoa(int(shards)))...)
 	}
 	return append(variables, withOrder(vendorVariables(share, gpus))...)
-}
-
-// WithoutOtherGPUs removes the vendor variables from the submitted environment of a job that GPUVariables gives none.
-// They may name the GPUs of the job that submitted it.
-func WithoutOtherGPUs(submitted []string, share *wire.Share) []string {
-	if !share.GetHidesGpus() || len(gpusOf(share)) > 0 {
-		return submitted
-	}
-	unset := withOrder(vendorVariables(share, nil))
-	return slices.DeleteFunc(slices.Clone(submitted), func(variable string) bool {
-		name, _, _ := strings.Cut(variable, "=")
-		_, found := environ.Lookup(unset, name)
-		return found
-	})
 }
 
 func decodeShare(encoded string) (*wire.Share, error) {

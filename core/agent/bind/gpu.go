@@ -24,7 +24,9 @@ func (p *planner) bindGPUs(gpus []*wire.Device) error {
 	}
 	if len(gpus) == 0 {
 		p.unset("STEP_GPUS", "GPUS_ON_NODE")
-		p.hideGPUs()
+		if p.job.GetHidesGpus() { // Slurm removes the variables, which hides nothing
+			p.set(vendorVariables(p.job, nil)...)
+		}
 		return nil
 	}
 	p.set(twins("GPUS_ON_NODE", strconv.Itoa(len(gpus)))...)
@@ -49,19 +51,6 @@ func (p *planner) bindGPUs(gpus []*wire.Device) error {
 		}
 	}
 	return nil
-}
-
-// hideGPUs serves a step without GPUs. Slurm removes the vendor variables then, which hides nothing.
-func (p *planner) hideGPUs() {
-	if !p.job.GetHidesGpus() {
-		return
-	}
-	for _, variable := range withOrder(vendorVariables(p.job, nil)) {
-		name, _, _ := strings.Cut(variable, "=")
-		for i := range p.tasks {
-			p.tasks[i].Unset = append(p.tasks[i].Unset, name)
-		}
-	}
 }
 
 // chooseGPUs returns positions in the step's GPUs. load counts the tasks that each has so far.

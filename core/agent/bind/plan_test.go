@@ -188,9 +188,8 @@ func TestGPUBinding(t *testing.T) {
 			t.Errorf("GPUs %v, %v: got %s, want %s", test.gpus, test.options, got, test.want)
 		}
 	}
-	removed := func(task Task) any { return slices.Contains(task.Unset, "CUDA_VISIBLE_DEVICES") }
-	if got := show(wholeHost(), wholeNode(), &wire.StepShare{}, &binding{}, 1, removed); got != "true" {
-		t.Errorf("a step without GPUs keeps the variable: %s", got)
+	if got := show(wholeHost(), wholeNode(), &wire.StepShare{}, &binding{}, 1, variable("CUDA_VISIBLE_DEVICES")); got != noGPUs {
+		t.Errorf("a step without GPUs sees %q", got)
 	}
 }
 
@@ -205,7 +204,8 @@ func TestOnlyTheVendorsVariablesAreSet(t *testing.T) {
 		want      string
 	}{
 		{JobVariables(nil), ""},
-		{JobVariables(&wire.Share{HidesGpus: true}), ""},
+		{JobVariables(&wire.Share{HidesGpus: true, GpuVendors: []string{"nvidia"}}), "CUDA_VISIBLE_DEVICES=NoDevFiles"},
+		{HookVariables(&wire.Share{HidesGpus: true}), ""},
 		{JobVariables(job("amd", "", false)), "SLURM_JOB_GPUS=3 ROCR_VISIBLE_DEVICES=3"},
 		{JobVariables(job("intel", "", false)), "SLURM_JOB_GPUS=3 ZE_AFFINITY_MASK=3 ZE_FLAT_DEVICE_HIERARCHY=COMPOSITE ZE_ENABLE_PCI_ID_DEVICE_ORDER=1"},
 		{JobVariables(job("nvidia", "3", true)), "SLURM_JOB_GPUS=3 CUDA_VISIBLE_DEVICES=0"},

@@ -73,7 +73,7 @@ func jobEnvironment(job *core.Job, submitted []string, at place) []string {
 	}
 
 	environment := make([]string, 0, len(submitted)+len(described)+7)
-	for _, variable := range bind.WithoutOtherGPUs(submitted, at.share) {
+	for _, variable := range submitted {
 		if name, _, ok := strings.Cut(variable, "="); ok && !replaces(described, name) && !hook.IsHint(variable) {
 			environment = append(environment, variable)
 		}

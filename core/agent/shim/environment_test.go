@@ -121,8 +121,8 @@ func TestJobDoesNotInheritGPUs(t *testing.T) {
 	for _, nodeHasGPUs := range []bool{true, false} {
 		at := place{node: "n1", share: &wire.Share{HidesGpus: nodeHasGPUs}}
 		got := jobEnvironment(job, []string{"CUDA_VISIBLE_DEVICES=3"}, at)
-		if _, set := environ.Lookup(got, "CUDA_VISIBLE_DEVICES"); set == nodeHasGPUs {
-			t.Errorf("node has GPUs: %v; the variable is set: %v", nodeHasGPUs, set)
+		if value := environ.Get(got, "CUDA_VISIBLE_DEVICES"); (value == "NoDevFiles") != nodeHasGPUs {
+			t.Errorf("node has GPUs: %v; the variable is %q", nodeHasGPUs, value)
 		}
 	}
 }

@@ -60,6 +60,7 @@ type Table struct {
 type faults struct {
 	spool   time.Time          // the end of its lease; zero: the spool works
 	leaving time.Time          // likewise; zero: it does not shut down
+	memory  time.Time          // likewise; zero: it may run jobs with the limits on memory that it has
 	missing map[User]time.Time // the end of each lease
 	asked   map[User]time.Time // when; these have no answer yet
 	found   map[User]bool      // since the last failed launch
@@ -71,6 +72,8 @@ type Report struct {
 	SpoolHangs     bool
 	ShutsDown      bool
 	LaunchFailed   bool // for a missing user, so the node's earlier answers are outdated
+
+	MemoryUnlimited bool
 }
 
 // Note records or renews what a node reports.
@@ -87,6 +90,10 @@ func (t *Table) Note(node string, r Report) {
 	if r.ShutsDown {
 		changed = changed || f.leaving.IsZero()
 		f.leaving = end
+	}
+	if r.MemoryUnlimited {
+		changed = changed || f.memory.IsZero()
+		f.memory = end
 	}
 	if r.LaunchFailed || len(f.found) > maxFound {
 		f.found = nil
@@ -129,7 +136,7 @@ func (t *Table) expire() {
 		before := len(f.missing)
 		maps.DeleteFunc(f.missing, func(_ User, end time.Time) bool { return !now.Before(end) })
 		changed := len(f.missing) < before
-		for _, end := range []*time.Time{&f.spool, &f.leaving} {
+		for _, end := range []*time.Time{&f.spool, &f.leaving, &f.memory} {
 			if !end.IsZero() && !now.Before(*end) {
 				*end = time.Time{}
 				changed = true
@@ -138,7 +145,7 @@ func (t *Table) expire() {
 		if changed {
 			t.edition++
 		}
-		if len(f.missing) == 0 && f.spool.IsZero() && f.leaving.IsZero() {
+		if len(f.missing) == 0 && f.spool.IsZero() && f.leaving.IsZero() && f.memory.IsZero() {
 			delete(t.nodes, node)
 		}
 	}
@@ -162,19 +169,24 @@ type Nodes struct {
 	Reason string
 }
 
-const spoolHangs = "the agent's spool directory hangs"
+const (
+	spoolHangs      = "the agent's spool directory hangs"
+	memoryUnlimited = "the agent has no cgroup to limit the memory of jobs"
+)
 
 // For returns the nodes that a user's jobs avoid. It asks those whose answer is still needed.
 func (t *Table) For(user User) []Nodes {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var leaving, hung, missing, unanswered []string
+	var leaving, hung, unlimited, missing, unanswered []string
 	for node, f := range t.nodes {
 		switch {
 		case !f.leaving.IsZero():
 			leaving = append(leaving, node)
 		case !f.spool.IsZero():
 			hung = append(hung, node)
+		case !f.memory.IsZero():
+			unlimited = append(unlimited, node)
 		case !f.missing[user].IsZero():
 			missing = append(missing, node)
 		case t.awaitsAnswer(node, f, user):
@@ -184,6 +196,7 @@ func (t *Table) For(user User) []Nodes {
 	return slices.Concat(
 		describe(leaving, "a shutdown is in progress"),
 		describe(hung, spoolHangs),
+		describe(unlimited, memoryUnlimited),
 		describe(missing, "the name service cannot find user "+user.Name),
 		describe(unanswered, "user "+user.Name+" is being looked up"),
 	)

@@ -149,3 +149,18 @@ func TestWarningsNameEachUsersOwnNodes(t *testing.T) {
 		}
 	})
 }
+
+func TestNodeThatCannotLimitMemoryIsAvoidedAndNamed(t *testing.T) {
+	inSite(t, func(s *site) {
+		s.Note("n1", avoid.Report{MemoryUnlimited: true})
+		avoided := s.For(ann)
+		warnings, nodes := s.Warnings(someJobs{})
+		if len(avoided) != 1 || nodes != 1 || !slices.EqualFunc(warnings, []string{"control_groups"}, strings.Contains) {
+			s.t.Errorf("jobs avoid %v, and the warnings are %q", avoided, warnings)
+		}
+		time.Sleep(s.Lease)
+		if s.Edition() != 0 {
+			s.t.Error("the fault has outlived its lease")
+		}
+	})
+}

@@ -21,10 +21,14 @@ type Jobs interface {
 // Warnings returns the sentences for the cluster's status, and the number of nodes that they concern. It leaves out a
 // user without jobs, as after the account's deletion.
 func (t *Table) Warnings(jobs Jobs) (warnings []string, nodes int) {
-	affected, missing := t.faultyNodes()
+	affected, unlimited, missing := t.faultyNodes()
 	for _, hung := range describe(affected, spoolHangs) {
 		warnings = append(warnings, hung.Reason+", so no job starts there: check its file system")
 	}
+	for _, each := range describe(unlimited, memoryUnlimited) {
+		warnings = append(warnings, each.Reason+`, so no job starts there: see "rowel node show", or set agent.control_groups = "auto"`)
+	}
+	affected = append(affected, unlimited...)
 
 	usersByNodes := map[string][]string{}
 	for _, user := range withJobs(slices.Sorted(maps.Keys(missing)), jobs) {
@@ -42,8 +46,8 @@ func (t *Table) Warnings(jobs Jobs) (warnings []string, nodes int) {
 	return warnings, len(slices.Compact(affected))
 }
 
-// faultyNodes returns those whose spool hangs, and by user those that miss one.
-func (t *Table) faultyNodes() (hung []string, missing map[string][]string) {
+// faultyNodes returns those whose spool hangs, those that cannot limit memory, and by user those that miss one.
+func (t *Table) faultyNodes() (hung, unlimited []string, missing map[string][]string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.expire()
@@ -52,11 +56,14 @@ func (t *Table) faultyNodes() (hung []string, missing map[string][]string) {
 		if !f.spool.IsZero() {
 			hung = append(hung, node)
 		}
+		if !f.memory.IsZero() {
+			unlimited = append(unlimited, node)
+		}
 		for user := range f.missing {
 			missing[user.Name] = append(missing[user.Name], node)
 		}
 	}
-	return hung, missing
+	return hung, unlimited, missing
 }
 
 // withJobs keeps the users who have an unfinished job.

@@ -11,7 +11,8 @@ while read -ra words; do scontrol -Q create reservation "${words[@]}" >/dev/null
 mkdir programs
 cat >programs/probe <<'END'
 #!/bin/bash
-gpus=${CUDA_VISIBLE_DEVICES:+${CUDA_VISIBLE_DEVICES//[^,]/},}
+visible=${CUDA_VISIBLE_DEVICES#NoDevFiles} # Slurm unsets it instead
+gpus=${visible:+${visible//[^,]/},}
 {
 	echo "$1.task$SLURM_PROCID=node $SLURM_NODEID, local $SLURM_LOCALID, ${#gpus} GPUs"
 	if ((SLURM_PROCID == 0)); then

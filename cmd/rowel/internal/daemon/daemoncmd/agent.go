@@ -215,7 +215,7 @@ func newAgent(
 		Capacity:    capacity,
 		NoGres:      c.Agent.Gres == "none",
 		TmpDir:      cmp.Or(c.Agent.TmpDir, defaultTmpDir()),
-		Groups:      agent.GroupUse(c.Agent.Groups),
+		Groups:      groupUseOf(c),
 		MaxProcs:    uint64(c.Agent.MaxProcs),
 		MaxOutput:   uint64(c.Agent.MaxOutput),
 		Hooks:       agent.Hooks(c.Hooks),
@@ -246,6 +246,17 @@ func newAgent(
 		return nil, err
 	}
 	return node, linkCommands(c, spool.At(c.Spool()).CommandsDir())
+}
+
+// groupUseOf completes agent.control_groups. An agent that is not root runs only its own user's jobs.
+func groupUseOf(c *config.Config) agent.GroupUse {
+	switch {
+	case c.Agent.Groups != "":
+		return agent.GroupUse(c.Agent.Groups)
+	case os.Geteuid() == 0:
+		return agent.GroupsExpected
+	}
+	return agent.GroupsAuto
 }
 
 func capacityOf(c *config.Config) (core.Resources, error) {

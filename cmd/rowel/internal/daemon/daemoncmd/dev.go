@@ -1,6 +1,7 @@
 package daemoncmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -83,6 +84,7 @@ func runDev(c *cli.Context, console Console) error {
 	if c.IsSet("strict") && !c.Bool("strict") {
 		command.Warn(c.App.ErrWriter, "warning: --strict=false has no effect, so remove it: Rowel has one behaviour, which is Slurm's (docs/upgrading.md)")
 	}
+	loaded.Agent.Groups = cmp.Or(loaded.Agent.Groups, config.GroupsAuto) // also as root in a container
 	argv := c.Args().Slice()
 	if len(argv) > 0 && argv[0] == "--" {
 		argv = argv[1:]

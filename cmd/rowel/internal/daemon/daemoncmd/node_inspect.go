@@ -49,7 +49,7 @@ func inspectNode(c *cli.Context) error {
 	}
 	found, save, err := agent.Inspect(agent.Config{
 		Labels: loaded.Agent.Labels, Capacity: capacity, NoGres: loaded.Agent.Gres == "none",
-		Groups: agent.GroupUse(loaded.Agent.Groups), Hardware: hardwareOf(loaded), Mounts: mountsOf(loaded),
+		Groups: groupUseOf(loaded), Hardware: hardwareOf(loaded), Mounts: mountsOf(loaded),
 	})
 	if dir := c.String("save"); dir != "" { // also after an error, which may be the bug to report
 		if err := save(dir); err != nil {

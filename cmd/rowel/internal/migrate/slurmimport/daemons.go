@@ -21,15 +21,16 @@ type daemons struct {
 	rebootTimeout        time.Duration
 	commands             []command
 
-	killWait             *time.Duration
-	unkillable           time.Duration
-	hooks                hooks
-	health               []string
-	reboot               []string
-	cgroups, isolateGPUs bool
-	imexChannels         uint64
-	dynamicPrivate       privateDirs          // of nodes that slurm.conf does not list
-	containers           map[string]cty.Value // the keys of that block; nil: the site has no pyxis
+	killWait                 *time.Duration
+	unkillable               time.Duration
+	hooks                    hooks
+	health                   []string
+	reboot                   []string
+	cgroups, isolateGPUs     bool // Slurm's files ask for these
+	withoutCgroups, openGPUs bool // they decline them
+	imexChannels             uint64
+	dynamicPrivate           privateDirs          // of nodes that slurm.conf does not list
+	containers               map[string]cty.Value // the keys of that block; nil: the site has no pyxis
 }
 
 func (im *importer) convertDaemons() {
@@ -110,8 +111,9 @@ func (im *importer) convertCgroups() {
 	active := strings.Contains(lower(plugin), "cgroup")
 	switch {
 	case active && len(conf) == 0:
-		im.note(Restriction, plugin, "no cgroup.conf beside slurm.conf, so GPUs are not isolated: give it with --cgroup")
+		im.note(Restriction, plugin, "no cgroup.conf beside slurm.conf, so cgroups are not required: give it with --cgroup")
 	case !active && plugin != nil:
+		im.daemons.withoutCgroups = plugin.Line > 0
 		im.note(Changed, plugin, `Rowel confines jobs with cgroups, unless agent.control_groups is "off"`)
 	}
 	for _, key := range []string{"ConstrainCores", "ConstrainRAMSpace", "ConstrainSwapSpace"} {
@@ -127,7 +129,9 @@ func (im *importer) convertCgroups() {
 			im.daemons.isolateGPUs = im.daemons.isolateGPUs || key == "constraindevices"
 		case im.yes(s):
 			im.note(Unneeded, s, "has no effect without TaskPlugin=task/cgroup")
-		case key != "constraindevices":
+		case key == "constraindevices":
+			im.daemons.openGPUs = true
+		default:
 			im.note(Changed, s, `Rowel confines CPUs, memory and swap together, unless agent.control_groups is "off"`)
 		}
 	}

@@ -162,9 +162,11 @@ func (im *importer) agentConfig(h *hardware) []byte {
 	h.write(agent)
 	if d.cgroups {
 		agent.text("control_groups", config.GroupsRequired)
+	} else if d.withoutCgroups {
+		agent.text("control_groups", config.GroupsAuto)
 	}
-	if d.isolateGPUs && (h.gres.Count("gpu") > 0 || h.cpus == 0) {
-		agent.SetAttributeValue("isolate_gpus", cty.True)
+	if (d.isolateGPUs || d.openGPUs) && (h.gres.Count("gpu") > 0 || h.cpus == 0) {
+		agent.SetAttributeValue("isolate_gpus", cty.BoolVal(d.isolateGPUs))
 	}
 	if d.imexChannels > 0 && (h.gres.Count("gpu") > 0 || h.cpus == 0) {
 		agent.SetAttributeValue("imex_channels", cty.NumberUIntVal(d.imexChannels))
