@@ -18,6 +18,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/rowelhq/rowel/core"
@@ -59,6 +60,9 @@ const (
 	queryTimeout   = 10 * time.Minute // a report may read years of jobs
 )
 
+// readOnlyTransaction is the SQLSTATE of a write to a standby.
+const readOnlyTransaction = "25006"
+
 // Open returns the archive. It connects when it is first used, so that a database that is
 // away keeps no controller from starting. The error is of kind Invalid and about the DSN.
 func Open(c Config) (*Archive, error) {
@@ -66,14 +70,22 @@ func Open(c Config) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
+	var pool *pgxpool.Pool
 	config.BeforeConnect = func(_ context.Context, connection *pgx.ConnConfig) error {
 		current, err := parseDSN(c.DSN) // a password or a certificate may have been replaced
-		if err == nil {
-			*connection = *current.ConnConfig
+		if err != nil {
+			return err
 		}
-		return err
+		*connection = *current.ConnConfig
+		connection.OnPgError = func(conn *pgconn.PgConn, refusal *pgconn.PgError) (keep bool) {
+			if refusal.Code == readOnlyTransaction { // the server is no longer the primary
+				pool.Reset()
+			}
+			return current.ConnConfig.OnPgError(conn, refusal)
+		}
+		return nil
 	}
-	pool, err := pgxpool.NewWithConfig(context.Background(), config)
+	pool, err = pgxpool.NewWithConfig(context.Background(), config)
 	if err != nil {
 		return nil, core.Errorf(core.Invalid, "accounting.postgres: %w", err)
 	}
@@ -93,12 +105,30 @@ func parseDSN(dsn string) (*pgxpool.Config, error) {
 	config.ConnConfig.ConnectTimeout = connectTimeout
 	config.ConnConfig.LookupFunc = nameservice.Host
 	config.ConnConfig.RuntimeParams["application_name"] = "rowel"
+	if config.ConnConfig.ValidateConnect == nil && !strings.Contains(dsn, "target_session_attrs") { // pgx takes any host
+		config.ConnConfig.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
+	}
 	// Named prepared statements, pgx's default, belong to a server connection, which a pooler such as PgBouncer changes
 	// between transactions. This mode sends the same binary parameters with unnamed statements.
 	if !strings.Contains(dsn, "default_query_exec_mode") {
 		config.ConnConfig.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe
 	}
 	return config, nil
+}
+
+// beginWrite has the server end the transaction of a leader that hangs or loses power, well within answerTimeout. Its locks
+// would otherwise block the next leader for two hours. The TCP settings cover a loss in the middle of a batch, when the
+// session is not idle. All are local to the transaction, because a pooler shares the session.
+const beginWrite = `BEGIN;
+SET LOCAL idle_in_transaction_session_timeout = '15s';
+SET LOCAL tcp_keepalives_idle = 10;
+SET LOCAL tcp_keepalives_interval = 5;
+SET LOCAL tcp_keepalives_count = 2;
+SET LOCAL tcp_user_timeout = 20000`
+
+// transact commits what write does, unless that returns an error.
+func (a *Archive) transact(ctx context.Context, write func(pgx.Tx) error) error {
+	return pgx.BeginTxFunc(ctx, a.pool, pgx.TxOptions{BeginQuery: beginWrite}, write)
 }
 
 // beginQuery waits for a query's turn, and returns the context that bounds it. The caller calls end.

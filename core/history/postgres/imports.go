@@ -89,7 +89,7 @@ func (c *importCopier) write(ctx context.Context, id []byte) error {
 	}
 	rows.Queue(touch, c.clusterID, c.cluster)
 	rows.Queue("INSERT INTO rowel_imports VALUES ($1, $2) ON CONFLICT DO NOTHING", c.clusterID, id)
-	if err := pgx.BeginFunc(ctx, c.pool, func(tx pgx.Tx) error { return tx.SendBatch(ctx, rows).Close() }); err != nil {
+	if err := c.transact(ctx, func(tx pgx.Tx) error { return tx.SendBatch(ctx, rows).Close() }); err != nil {
 		return fmt.Errorf("write %d imported jobs: %w", len(batch.GetJobs()), err)
 	}
 	return nil

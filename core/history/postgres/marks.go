@@ -52,7 +52,7 @@ func (a *Archive) checkMarks(ctx context.Context, clusterID string, jobs, steps 
 
 // sendAfter writes rows in one transaction, unless the database lacks earlier ones.
 func (a *Archive) sendAfter(ctx context.Context, query, clusterID string, written history.Mark, rows *pgx.Batch) error {
-	return pgx.BeginFunc(ctx, a.pool, func(tx pgx.Tx) error {
+	return a.transact(ctx, func(tx pgx.Tx) error {
 		if err := checkMark(ctx, tx, query, clusterID, written); err != nil {
 			return err
 		}

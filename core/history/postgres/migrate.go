@@ -34,7 +34,7 @@ const migrationLock = 0x726f77656c // "rowel"
 func (a *Archive) migrate(ctx context.Context, target int) error {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
-	return pgx.BeginFunc(ctx, a.pool, func(tx pgx.Tx) error {
+	return a.transact(ctx, func(tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, "SELECT pg_advisory_xact_lock($1)", migrationLock); err != nil {
 			return err
 		}

@@ -125,7 +125,7 @@ func (a *Archive) TakeOver(ctx context.Context, clusterID string) (refused int, 
 	err := a.migrate(ctx, jobsVersion)
 	if err == nil {
 		err = within(ctx, func(ctx context.Context) error {
-			return pgx.BeginFunc(ctx, a.pool, func(tx pgx.Tx) (err error) {
+			return a.transact(ctx, func(tx pgx.Tx) (err error) {
 				refused, err = a.refuseOthers(ctx, tx, clusterID)
 				return err
 			})

@@ -70,6 +70,9 @@ func (s *Server) command(name string, words ...string) *exec.Cmd {
 // DSN returns where the server is, as a connection string. Nobody is asked for a password.
 func (s *Server) DSN() string { return "host=" + s.dir + " user=rowel dbname=postgres" }
 
+// Host returns the directory of its socket.
+func (s *Server) Host() string { return s.dir }
+
 // Start starts the server again after Kill. It takes connections a moment later.
 func (s *Server) Start() {
 	s.process = s.command("postgres", "-D", filepath.Join(s.dir, "data"), "-k", s.dir, "-h", "")
