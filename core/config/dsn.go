@@ -16,11 +16,7 @@ var dsnParameter = sync.OnceValue(func() *regexp.Regexp {
 // parameters returns those of the DSN, which may be a URL. It has none if that is invalid.
 func (p Postgres) parameters() url.Values {
 	if address := p.url(); address != nil {
-		all := address.Query()
-		if password, given := address.User.Password(); given {
-			all.Set("password", password)
-		}
-		return all
+		return address.parameters
 	}
 	all := url.Values{}
 	for _, found := range dsnParameter().FindAllStringSubmatch(p.DSN, -1) {
@@ -33,37 +29,67 @@ func (p Postgres) parameters() url.Values {
 	return all
 }
 
-// url returns nil for a DSN of keywords and values.
-func (p Postgres) url() *url.URL {
-	if !strings.HasPrefix(p.DSN, "postgres://") && !strings.HasPrefix(p.DSN, "postgresql://") {
+// dsnURL is a DSN in the form of a URL.
+type dsnURL struct {
+	public     string     // as written, without the password and the query
+	parameters url.Values // of the query, and the password
+}
+
+// dsnURLPattern follows libpq, which unlike net/url accepts several hosts and the directory of a socket. Its groups are the
+// scheme, the user, the password, the hosts with the database, and the query. It does not match where an unencoded / or @ of
+// a password would make libpq take a part of that for a port or a host.
+var dsnURLPattern = sync.OnceValue(func() *regexp.Regexp {
+	const host = `(?:\[[^\]@/]+\]|[^:/?,@\[]*)(?::\d*)?`
+	return regexp.MustCompile(`^(postgres(?:ql)?://)(?:([^:@/?]*)(?::([^@/]*))?@)?(` + host + `(?:,` + host + `)*(?:/[^?]*)?)(?:\?(.*))?$`)
+})
+
+// url returns nil for a DSN of keywords and values, and for an invalid URL.
+func (p Postgres) url() *dsnURL {
+	found := dsnURLPattern().FindStringSubmatch(p.DSN)
+	if found == nil {
 		return nil
 	}
-	address, _ := url.Parse(p.DSN)
+	scheme, user, password, location, query := found[1], found[2], found[3], found[4], found[5]
+	if user != "" {
+		user += "@"
+	}
+	pairs := strings.FieldsFunc(query, func(r rune) bool { return r == '&' })
+	if password != "" {
+		pairs = slices.Insert(pairs, 0, "password="+password)
+	}
+	address := &dsnURL{public: scheme + user + location, parameters: url.Values{}}
+	for _, pair := range pairs {
+		encodedName, encodedValue, hasValue := strings.Cut(pair, "=")
+		name, badName := url.PathUnescape(strings.Trim(encodedName, " ")) // a + is no space
+		value, badValue := url.PathUnescape(strings.Trim(encodedValue, " "))
+		if !hasValue || badName != nil || badValue != nil {
+			return nil
+		}
+		address.parameters.Set(name, value)
+	}
 	return address
 }
 
+func (p Postgres) isInvalidURL() bool { return strings.Contains(p.DSN, "://") && p.url() == nil }
+
 // HasSecret reports whether the DSN contains a password, or cannot be read and so may.
 func (p Postgres) HasSecret() bool {
-	isInvalidURL := strings.Contains(p.DSN, "://") && p.url() == nil
-	return isInvalidURL || p.parameters().Has("password") || p.parameters().Has("sslpassword")
+	return p.isInvalidURL() || p.parameters().Has("password") || p.parameters().Has("sslpassword")
 }
 
 // WithPassfile returns a DSN that names a file in place of its password, and the contents of that file. They are empty
 // if it has no password.
 func (p Postgres) WithPassfile(path string) (_ Postgres, contents string) {
 	parameters := p.parameters()
-	if !parameters.Has("password") {
+	if !parameters.Has("password") || p.isInvalidURL() {
 		return p, ""
 	}
 	contents = "*:*:*:*:" + strings.NewReplacer(`\`, `\\`, `:`, `\:`).Replace(parameters.Get("password")) + "\n"
 	if address := p.url(); address != nil {
 		parameters.Del("password")
 		parameters.Set("passfile", path)
-		if address.User != nil {
-			address.User = url.User(address.User.Username())
-		}
-		address.RawQuery = strings.NewReplacer("%2F", "/", "+", "%20").Replace(parameters.Encode())
-		return Postgres{DSN: address.String()}, contents
+		query := strings.NewReplacer("%2F", "/", "+", "%20").Replace(parameters.Encode())
+		return Postgres{DSN: address.public + "?" + query}, contents
 	}
 	var kept []string
 	for _, found := range dsnParameter().FindAllStringSubmatch(p.DSN, -1) {
