@@ -13,8 +13,10 @@ import (
 // toolDirs are searched for the program of a built-in command, after the agent's own PATH.
 const toolDirs = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/rocm/bin"
 
-// maxToolOutput has room for the largest kernel logs.
+// maxToolOutput is as much as a check can read in its time. Of a longer kernel log it gets the end, and remembers its earlier findings.
 const maxToolOutput = 8 << 20
+
+const kernelLogCommand = core.BuiltInCommandPrefix + "dmesg"
 
 // withBuiltInCommands adds the commands of the shipped health checks that suit the machine, unless the configuration has
 // their names. They only read, and a check still needs a grant for each.
@@ -37,6 +39,9 @@ func (m *machine) withBuiltInCommands(configured []checkup.Command) []checkup.Co
 	}
 	if slices.Contains(m.vendors, gpu.AMD) {
 		add("amd-smi", "amd-smi", "metric", "--json")
+	}
+	for i := range commands {
+		commands[i].IsLog = commands[i].Name == kernelLogCommand
 	}
 	return commands
 }

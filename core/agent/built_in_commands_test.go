@@ -41,6 +41,9 @@ func TestCommandsAndLabelsOfTheStandardChecksSuitTheHardware(t *testing.T) {
 		got := []string{m.labels[core.LabelGPUs], m.labels[core.LabelInfiniBand]}
 		for _, command := range m.withBuiltInCommands([]checkup.Command{{Name: "rowel-dmesg", Argv: []string{"/own/dmesg"}}}) {
 			got = append(got, strings.Join(command.Argv, " "))
+			if command.IsLog != (command.Name == "rowel-dmesg") {
+				t.Errorf("%s: %s counts as a log: %t", name, command.Name, command.IsLog)
+			}
 		}
 		if strings.Join(got, ",") != c.want {
 			t.Errorf("%s: got %q", name, got)

@@ -64,3 +64,15 @@ func TestStandardCheckBindsOnlyWhereItHasPassed(t *testing.T) {
 		"--grant=action:requeue", "--grant=action:drain", "--grant=action:resume", "--grant=action:reboot")
 	wantInOrder(t, "the grant to reboot", warnings, "n[1-2] cannot run it")
 }
+
+func TestKernelCheckReadsTheEndOfALongLog(t *testing.T) {
+	t.Parallel()
+	c := &cluster{t: t, dir: t.TempDir()}
+	c.form(1, "", "")
+	const noise = "[ 1.0] LustreError: 11-0: fs-OST0001-osc: operation ost_write to node 10.0.0.1@o2ib failed: rc = -107\n"
+	dmesg := writeFile(t, c.dir, "dmesg", kernelLog, 0o755)
+	writeFile(t, c.dir, "n1.log", strings.Repeat(noise, (20<<20)/len(noise))+memoryError, 0o644)
+	c.addAgent("n1", 1, fmt.Sprintf("}\ncommand \"rowel-dmesg\" {\nargv = [%q]", dmesg))
+	c.rowel("plugin", "activate", "kernel", "--grant=command:rowel-dmesg")
+	c.awaitOutput("DIMM_A1", "node", "show", "n1")
+}

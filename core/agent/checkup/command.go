@@ -19,6 +19,7 @@ type Command struct {
 	Env       map[string]string // added to a minimal environment
 	Timeout   time.Duration     // 0: a minute, like Slurm's HealthCheckProgram
 	MaxOutput int               // bytes of each stream; 0: 2 MiB
+	IsLog     bool              // more standard output is no error: the last messages are kept
 }
 
 // runner runs one command, never twice at once: processes that hang in a driver must not pile up.

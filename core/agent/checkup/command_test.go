@@ -35,6 +35,7 @@ func TestCommandResults(t *testing.T) {
 			Command{Argv: shell("yes"), MaxOutput: 2},
 			abi.CommandResult{ExitCode: -1, Stdout: "y\n", Error: "output limit of 2 bytes exceeded: raise max_output"},
 		},
+		{Command{Argv: shell("seq 100000"), MaxOutput: 16, IsLog: true}, abi.CommandResult{Stdout: "99999\n100000\n"}},
 		{Command{Argv: shell("kill $$")}, abi.CommandResult{ExitCode: -1, Error: "killed by SIGTERM"}},
 		{
 			Command{Argv: []string{"/absent"}},

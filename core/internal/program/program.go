@@ -29,6 +29,7 @@ type Command struct {
 	Env       map[string]string // added to a minimal environment
 	Timeout   time.Duration     // 0: a minute, like Slurm's HealthCheckProgram
 	MaxOutput int               // bytes of each stream; 0: 2 MiB
+	IsLog     bool              // more standard output is no error: the last messages are kept
 }
 
 const (
@@ -156,9 +157,16 @@ func (c *Command) execute(ctx context.Context, cmd *exec.Cmd, call *Call) (resul
 	overflow := func() { cancel(fmt.Errorf("output limit of %d bytes exceeded: raise max_output", limit)) }
 	stdout, stderr := &limitedBuffer{limit: limit, overflow: overflow}, &limitedBuffer{limit: limit, overflow: overflow}
 	cmd.Stdout, cmd.Stderr = stdout, stderr
+	log := &logBuffer{limit: limit}
+	if c.IsLog {
+		cmd.Stdout = log
+	}
 	killed, err := runGroup(ctx, cmd, call.Detach)
 	if err != nil {
 		return result, err
+	}
+	if c.IsLog {
+		stdout.data = log.messages()
 	}
 	switch status := cmd.ProcessState.Sys().(syscall.WaitStatus); {
 	case killed || stdout.full || stderr.full:
