@@ -9,9 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
-	"time"
-
-	"github.com/coreos/go-systemd/v22/dbus"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/setup/recovery"
@@ -46,8 +43,6 @@ type Services interface {
 	Control(ctx context.Context, args ...string) error
 	// Log returns the last lines of a unit's log, if there are any.
 	Log(ctx context.Context, unit string) string
-	// Properties returns those of each service, with its drop-ins applied.
-	Properties(ctx context.Context, services ...string) (map[string]UnitProperties, error)
 }
 
 // ThisHost returns the machine that the command runs on. It requires root, systemd and the package.
@@ -121,8 +116,6 @@ func (localDisk) Remove(path string) error                  { return os.Remove(p
 
 type systemd struct{}
 
-const systemdTimeout = 10 * time.Second
-
 func (systemd) Control(ctx context.Context, args ...string) error {
 	if out, err := exec.CommandContext(ctx, "systemctl", args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("systemctl %s: %v: %s", strings.Join(args, " "), err, strings.TrimSpace(string(out)))
@@ -133,21 +126,4 @@ func (systemd) Control(ctx context.Context, args ...string) error {
 func (systemd) Log(ctx context.Context, unit string) string {
 	log, _ := exec.CommandContext(ctx, "journalctl", "-q", "-u", unit, "-n", "6", "-o", "cat").Output()
 	return string(log)
-}
-
-func (systemd) Properties(ctx context.Context, services ...string) (map[string]UnitProperties, error) {
-	ctx, cancel := context.WithTimeout(ctx, systemdTimeout)
-	defer cancel()
-	bus, err := dbus.NewWithContext(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("connect to systemd: %w", err)
-	}
-	defer bus.Close()
-	units := map[string]UnitProperties{}
-	for _, name := range services {
-		if units[name], err = bus.GetUnitPropertiesContext(ctx, name+".service"); err != nil {
-			return nil, fmt.Errorf("read unit %s: %w", name, err)
-		}
-	}
-	return units, nil
 }

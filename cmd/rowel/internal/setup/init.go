@@ -119,7 +119,6 @@ func (m *Machine) Init(ctx context.Context, p Plan) (_ []Invitation, err error) 
 	if err := m.certify(p); err != nil {
 		return nil, err
 	}
-	m.checkNode(ctx)
 	delete(roles, m.Holder.Name)
 	if err := m.found(ctx, p, s); err != nil {
 		return nil, err
@@ -195,6 +194,9 @@ func (m *Machine) found(ctx context.Context, p Plan, s settings) error {
 		return core.Errorf(core.Conflict, "the cluster's machines use port %s: give --port %[1]s, or edit api.listen", portOf(m.config.ListenAPI()))
 	}
 	own := cmp.Or(m.config.API.Advertise, net.JoinHostPort(cmp.Or(m.Advertise, host), port))
+	if err := m.planName(p); err != nil {
+		return err
+	}
 	if err := m.store(s); err != nil {
 		return err
 	}

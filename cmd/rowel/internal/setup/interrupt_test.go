@@ -2,10 +2,12 @@ package setup
 
 import (
 	"archive/zip"
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -14,6 +16,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/setup/recovery"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/test/testenv"
 )
 
@@ -203,4 +206,30 @@ func (h *testHost) join(t *testing.T, invitation Invitation, roles ...string) er
 	cluster := Cluster{Addresses: []string{invitation.Address}, RetryTimeout: 5 * time.Second}
 	_, err := h.machine(roles...).Join(t.Context(), cluster, func() (string, error) { return invitation.Token, nil })
 	return err
+}
+
+func TestRepeatedInitNamesTheCluster(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	host := newTestHost(t, "n1")
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	plan := Plan{Cluster: "prod", Port: portOf(host.addresses[0]), Hosts: map[string][]string{}, TokenLife: time.Hour}
+	initialize := func(ctx context.Context) error {
+		m := host.machine()
+		m.Advertise = hostOf(host.addresses[0])
+		_, err := m.Init(ctx, plan)
+		return err
+	}
+	plan.SetUpChecks = func(*client.Client) error { // the controller runs by then
+		interrupt()
+		return nil
+	}
+	if err := initialize(ctx); err == nil {
+		t.Fatal("the first run was not interrupted")
+	}
+	must(t, initialize(t.Context()))
+	if shown := host.ok("scontrol", "show", "config"); !regexp.MustCompile(`ClusterName += prod\n`).MatchString(shown) {
+		t.Errorf("the cluster lacks its name:\n%s", shown)
+	}
 }

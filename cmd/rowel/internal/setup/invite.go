@@ -31,13 +31,8 @@ func (m *Machine) invite(ctx context.Context, p Plan, roles map[string][]string)
 		return nil, err
 	}
 	defer local.Close()
-	if m.founded && p.Rebuild == nil && p.From == "" { // a backup or an import has the name
-		err := nameCluster(ctx, local, strings.ToLower(m.Holder.Cluster))
-		if core.KindOf(err) == core.Invalid {
-			m.Warn("Slurm's commands cannot call the cluster by its name: " + err.Error())
-		} else if err != nil {
-			return nil, err
-		}
+	if err := m.setUpName(ctx, local, p); err != nil {
+		return nil, err
 	}
 	if _, err = local.EditSpec(ctx, client.SpecFilter{}, func(spec *core.ClusterSpec) error { return m.trustLoginNodes(spec, p) }); err != nil {
 		return nil, err
@@ -63,6 +58,37 @@ func (m *Machine) invite(ctx context.Context, p Plan, roles map[string][]string)
 		}
 	}
 	return all, nil
+}
+
+// namingDueName is a file in the directory of the configuration. It exists from the founding of a cluster until Slurm's
+// commands know its name, so that the repetition of an interrupted "rowel init" sets the name, and no later one does.
+const namingDueName = "naming-due"
+
+// needsName is false for a backup and for an import, which have the cluster's name.
+func (p *Plan) needsName() bool { return p.Rebuild == nil && p.From == "" }
+
+// planName is called before the controller starts.
+func (m *Machine) planName(p Plan) error {
+	if m.hasData || !p.needsName() {
+		return nil
+	}
+	return m.write(m.etc(namingDueName), nil, 0o644)
+}
+
+// setUpName only warns of a name that Slurm's commands cannot use.
+func (m *Machine) setUpName(ctx context.Context, local *client.Client, p Plan) error {
+	if !exists(m.etc(namingDueName)) {
+		return nil
+	}
+	if p.needsName() {
+		err := nameCluster(ctx, local, strings.ToLower(m.Holder.Cluster))
+		if core.KindOf(err) == core.Invalid {
+			m.Warn("Slurm's commands cannot call the cluster by its name: " + err.Error())
+		} else if err != nil {
+			return err
+		}
+	}
+	return m.Disk.Remove(m.etc(namingDueName))
 }
 
 // nameCluster gives a new cluster its name in Slurm's commands. An edit cannot set that key.

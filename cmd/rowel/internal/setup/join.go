@@ -247,7 +247,6 @@ func (m *Machine) check(ctx context.Context, setup *wire.GetSetupResponse) error
 	if differing := differingUIDs(setup.GetUids()); len(differing) > 0 {
 		m.Warn(fmt.Sprintf("differing UIDs: %.1000s; these users cannot use this machine until theirs are equal", strings.Join(differing, ", ")))
 	}
-	m.checkNode(ctx)
 	return nil
 }
 

@@ -214,10 +214,6 @@ func (h *testHost) Log(_ context.Context, unit string) string {
 	return string(log)
 }
 
-func (h *testHost) Properties(context.Context, ...string) (map[string]UnitProperties, error) {
-	return nil, nil
-}
-
 func (h *testHost) runs(unit string) bool {
 	if h.daemons[unit] == nil {
 		return false

@@ -101,6 +101,7 @@ func (m *Machine) unpack(ctx context.Context, p Plan) error {
 		return core.Errorf(core.Conflict, "the CA key %s is not in the backup: put it back, and repeat", m.caKeyFile())
 	}
 	m.draft.forgetMachine()
+	m.replaceLostListeners()
 	if err := m.Disk.Remove(m.Files.Cert); err != nil && !errors.Is(err, fs.ErrNotExist) { // it may be another controller's, or expired
 		return err
 	}

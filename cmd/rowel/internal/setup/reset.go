@@ -34,7 +34,7 @@ func (m *Machine) Reset(ctx context.Context, killJobs bool) (kept []string, _ er
 	}
 	_ = m.Services.Control(ctx, append([]string{"reset-failed"}, units...)...) // it fails for a unit that is not loaded
 	name := "reset-" + time.Now().UTC().Format("2006-01-02T150405Z")
-	own := []string{tlsName, joinName, mergedName, configName} // last: it names the others
+	own := []string{tlsName, joinName, mergedName, checksDueName, namingDueName, configName} // last: it names the others
 	for _, place := range []struct {
 		dir   string
 		names []string // nil: all

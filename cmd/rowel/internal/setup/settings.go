@@ -91,12 +91,13 @@ func (m *Machine) shareSettings(p Plan, s settings) (settings, error) {
 	if p.Rebuild != nil { // the others have lost their own
 		text = m.draft.Bytes()
 	}
-	shared, _, err := parseDraft(slurmimport.ControllerFile, text)
+	shared, parsed, err := parseDraft(slurmimport.ControllerFile, text)
 	if err != nil {
 		return nil, err
 	}
 	if p.Rebuild != nil {
 		shared.forgetMachine()
+		shared.forgetListeners(parsed)
 		shared.removeBlocks("agent", "tls")
 		shared.Body().RemoveAttribute(followKey) // it requires the tls block, and each machine gets it when it joins
 	}

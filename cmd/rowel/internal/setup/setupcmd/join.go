@@ -41,8 +41,7 @@ func Join() *cli.Command {
 certificate for it. The key never leaves this machine. "rowel init" prints the command and the token.
 
 With --as, it then checks ports, the clock and UIDs, completes /etc/rowel/config.hcl, and starts the units. That
-requires root, systemd and the package. It can be repeated without a token. On a compute node it warns of
-network file systems that the agent's unit does not require, and of logind's RemoveIPC.
+requires root, systemd and the package. It can be repeated without a token.
 Without --as, it only prints the lines for the configuration. Diskless nodes enrol by themselves: see "rowel join-token --image".`,
 			`rowel join ctl-1.example.org:6817 --dir /etc/rowel/tls
 			ssh ctl-1 rowel join-token agent n129 | rowel join ctl-1.example.org:6817`,
