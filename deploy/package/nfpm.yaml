@@ -43,6 +43,8 @@ contents:
   - {src: bin/plugins/*.wasm, dst: /usr/lib/rowel/plugins/, file_info: &file {mode: 0644}}
   - {src: deploy/systemd/*.service, dst: /usr/lib/systemd/system/, file_info: *file}
   - {src: deploy/systemd/*.timer, dst: /usr/lib/systemd/system/, file_info: *file}
+  - {src: deploy/systemd/mount.d/rowel.conf, dst: /usr/lib/systemd/system/mount.d/rowel.conf, file_info: *file}
+  - {src: deploy/systemd/logind.conf.d/10-rowel.conf, dst: /usr/lib/systemd/logind.conf.d/10-rowel.conf, file_info: *file}
   - {src: deploy/systemd/sudo.conf, dst: /usr/share/rowel/sudo.conf, file_info: *file}
   - {src: deploy/package/apparmor, dst: /usr/share/rowel/apparmor, file_info: *file}
   - {src: deploy/package/config.hcl, dst: /etc/rowel/config.hcl, type: config|noreplace, file_info: *file}
@@ -74,6 +76,8 @@ contents:
   - {packager: rpm, type: dir, dst: /etc/rowel, file_info: &directory {mode: 0755}}
   - {packager: rpm, type: dir, dst: /usr/lib/rowel, file_info: *directory}
   - {packager: rpm, type: dir, dst: /usr/lib/rowel/plugins, file_info: *directory}
+  - {packager: rpm, type: dir, dst: /usr/lib/systemd/logind.conf.d, file_info: *directory}
+  - {packager: rpm, type: dir, dst: /usr/lib/systemd/system/mount.d, file_info: *directory}
   - {packager: rpm, type: dir, dst: /usr/share/doc/rowel, file_info: *directory}
   - {packager: rpm, type: dir, dst: /usr/share/doc/rowel/examples, file_info: *directory}
   - {packager: rpm, type: dir, dst: /usr/share/doc/rowel/examples/roles, file_info: *directory}

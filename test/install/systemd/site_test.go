@@ -58,7 +58,6 @@ func (s site) add(t *testing.T, name string) *machine {
 func (s site) register(t *testing.T, m *machine) {
 	key := s.login.output(t, "cat /home/ada/.ssh/id_ed25519.pub")
 	m.write(t, "/etc/hosts", hostsFile())
-	m.write(t, "/etc/systemd/logind.conf.d/rowel.conf", block(t, "deployment.md", "RemoveIPC=no"))
 	m.write(t, "/root/.ssh/authorized_keys", key)
 	m.write(t, "/home/ada/.ssh/authorized_keys", key)
 	m.until(t, "systemctl is-active ssh")

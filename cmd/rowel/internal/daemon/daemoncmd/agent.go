@@ -17,6 +17,8 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/lite"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/agentcert"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/discovery"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/hangup"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/nodeboot"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent"
 	"github.com/rowelhq/rowel/core/agent/checkup"
@@ -54,6 +56,7 @@ the machine still has its mounts and its network.`,
 			&cli.BoolFlag{Name: "reset", Usage: "detach this node from its cluster and exit; the agent must be stopped"},
 			&cli.BoolFlag{Name: "kill-jobs", Usage: "with --reset, end running jobs (default: refuse to reset)"},
 			&cli.BoolFlag{Name: "shutdown", Usage: "end this node's jobs before a shutdown, and exit; the agent may be running"},
+			&cli.BoolFlag{Name: "systemd", Usage: "for rowel-agent.service: after a boot, wait for the mounts; then start rowel-shutdown.service"},
 		},
 		Before: command.Args(0, 0),
 		Action: runAgent,
@@ -73,6 +76,7 @@ func runAgent(c *cli.Context) error {
 	if c.Bool("reset") {
 		return resetAgent(c)
 	}
+	reloads := hangup.Catch()
 	stderr := queueStderr(c)
 	self := newRestarter(stderr)
 	local, err := loadDaemonConfig(c.Context, c, (*config.Config).CheckAgent)
@@ -82,12 +86,17 @@ func runAgent(c *cli.Context) error {
 	ctx, finish := catchStops(c.Context)
 	defer finish()
 	reapInheritedChildren()
+	if c.Bool("systemd") && !local.Agent.LoginOnly {
+		if err := nodeboot.Prepare(ctx, newLogger(local, stderr)); err != nil {
+			return nil // stopped while it waited
+		}
+	}
 	settings, err := follow(ctx, c, local, config.AgentDaemon, (*config.Config).CheckAgent, newLogger(local, stderr))
 	if err != nil {
 		return nil // stopped while it waited
 	}
 	logger := newLogger(settings.Config, stderr)
-	err = settings.finish(ctx, serveAgent(ctx, settings, c.App.Version, logger), logger)
+	err = settings.finish(ctx, serveAgent(ctx, settings, reloads, c.App.Version, logger), logger)
 	if !errors.Is(err, errRestart) {
 		return err
 	}
@@ -99,8 +108,8 @@ func runAgent(c *cli.Context) error {
 	return self.restart()
 }
 
-func serveAgent(ctx context.Context, settings *following, version string, logger hclog.Logger) error {
-	reloadOnSIGHUP(ctx, settings.Config, settings.reload, logger)
+func serveAgent(ctx context.Context, settings *following, reloads hangup.Signals, version string, logger hclog.Logger) error {
+	reloadOnSIGHUP(ctx, reloads, settings.Config, settings.reload, logger)
 	run, err := awaitUnlessStopped(ctx, logger, func() (func(context.Context) error, error) {
 		return openAgent(ctx, settings, version, logger)
 	})

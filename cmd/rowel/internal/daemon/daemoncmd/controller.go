@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/hangup"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/reconfigure"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/sharedconf"
 	"github.com/rowelhq/rowel/core"
@@ -50,6 +51,7 @@ const (
 )
 
 func runController(c *cli.Context) error {
+	reloads := hangup.Catch()
 	stderr := queueStderr(c)
 	loaded, err := loadDaemonConfig(c.Context, c, (*config.Config).CheckController)
 	if err != nil {
@@ -75,14 +77,14 @@ func runController(c *cli.Context) error {
 		return errors.Join(err, command.ExitWith(guarded.Code))
 	}
 	log := supervisor.NewLogQueue(guarded.Log)
-	err = serveController(c, loaded, guarded, log)
+	err = serveController(c, loaded, guarded, reloads, log)
 	log.Flush(flushTime)
 	guarded.Farewell(command.ExitCode(err)) // a thread that hangs may keep this process from ending
 	return err
 }
 
 // serveController is the guarded child.
-func serveController(c *cli.Context, local *config.Config, guarded supervisor.Guarded, log *supervisor.LogQueue) error {
+func serveController(c *cli.Context, local *config.Config, guarded supervisor.Guarded, reloads hangup.Signals, log *supervisor.LogQueue) error {
 	ctx, stop := command.SignalContext(c.Context)
 	defer stop()
 	settings, err := follow(ctx, c, local, config.ControllerDaemon, (*config.Config).CheckController, newLogger(local, log))
@@ -90,7 +92,7 @@ func serveController(c *cli.Context, local *config.Config, guarded supervisor.Gu
 		return nil // stopped while it waited
 	}
 	logger := newLogger(settings.Config, log)
-	err = settings.finish(ctx, runReplica(ctx, c.App.Version, settings, guarded, log, logger), logger)
+	err = settings.finish(ctx, runReplica(ctx, c.App.Version, settings, guarded, reloads, log, logger), logger)
 	if errors.Is(err, errRestart) {
 		logger.Info(errRestart.Error())
 		return command.ExitWith(core.ExitRestart)
@@ -100,11 +102,11 @@ func serveController(c *cli.Context, local *config.Config, guarded supervisor.Gu
 
 func runReplica(
 	ctx context.Context, version string, settings *following, guarded supervisor.Guarded,
-	log *supervisor.LogQueue, logger hclog.Logger,
+	reloads hangup.Signals, log *supervisor.LogQueue, logger hclog.Logger,
 ) error {
 	loaded := settings.Config
 	reloader := newReloader(loaded, settings.reload, logger)
-	onSIGHUP(ctx, func() { reloader.reconfigure(ctx) })
+	reloads.Handle(ctx, func() { reloader.reconfigure(ctx) })
 	loaded.Probes.Enabled = false // the parent owns the probe port
 	replica, err := openController(ctx, loaded, version, logger)
 	if err != nil && ctx.Err() != nil {

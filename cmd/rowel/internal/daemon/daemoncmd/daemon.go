@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/agentcert"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/hangup"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/supervisor"
@@ -64,12 +65,13 @@ func newLogger(c *config.Config, to *supervisor.LogQueue) hclog.Logger {
 
 // Configure is for a daemon in another package. It loads the --config file, and reloads it on SIGHUP until ctx is done.
 func Configure(ctx context.Context, c *cli.Context, check func(*config.Config) error) (*config.Config, hclog.Logger, error) {
+	reloads := hangup.Catch()
 	stderr := queueStderr(c)
 	loaded, err := loadDaemonConfig(ctx, c, check)
 	if err != nil {
 		return nil, nil, err
 	}
 	logger := newLogger(loaded, stderr)
-	reloadOnSIGHUP(ctx, loaded, func() (*config.Config, error) { return loadConfig(c, check) }, logger)
+	reloadOnSIGHUP(ctx, reloads, loaded, func() (*config.Config, error) { return loadConfig(c, check) }, logger)
 	return loaded, logger, nil
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/view"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/discovery"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/hangup"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/runcmd"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api"
@@ -118,7 +119,7 @@ func runDev(c *cli.Context, console Console) error {
 // terminal sends two, and a second interrupt would leave the job running.
 func terminateOnHangup(ctx context.Context) {
 	if !signal.Ignored(unix.SIGHUP) {
-		onSIGHUP(ctx, sync.OnceFunc(func() { _ = unix.Kill(os.Getpid(), unix.SIGTERM) }))
+		hangup.Catch().Handle(ctx, sync.OnceFunc(func() { _ = unix.Kill(os.Getpid(), unix.SIGTERM) }))
 	}
 }
 

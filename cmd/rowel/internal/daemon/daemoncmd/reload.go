@@ -2,15 +2,13 @@ package daemoncmd
 
 import (
 	"context"
-	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
-	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/hangup"
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
@@ -69,23 +67,7 @@ func newReloader(running *config.Config, load func() (*config.Config, error), lo
 }
 
 // reloadOnSIGHUP reloads on each SIGHUP until ctx is done.
-func reloadOnSIGHUP(ctx context.Context, running *config.Config, load func() (*config.Config, error), logger hclog.Logger) {
+func reloadOnSIGHUP(ctx context.Context, caught hangup.Signals, running *config.Config, load func() (*config.Config, error), logger hclog.Logger) {
 	r := newReloader(running, load, logger)
-	onSIGHUP(ctx, func() { _, _ = r.Reload() }) // it logs both
-}
-
-func onSIGHUP(ctx context.Context, do func()) {
-	hangups := make(chan os.Signal, 1)
-	signal.Notify(hangups, unix.SIGHUP)
-	go func() {
-		defer signal.Stop(hangups)
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-hangups:
-				do()
-			}
-		}
-	}()
+	caught.Handle(ctx, func() { _, _ = r.Reload() }) // it logs both
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/hangup"
 	"github.com/rowelhq/rowel/core/config"
 )
 
@@ -24,7 +25,7 @@ func TestSIGHUPAppliesLogLevelAndListsKeysNeedingRestart(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "config.hcl")
 	log := make(lines, 10)
 	logger := hclog.New(&hclog.LoggerOptions{Output: log, Level: hclog.Info})
-	reloadOnSIGHUP(t.Context(), config.Default(), func() (*config.Config, error) { return config.Load(file) }, logger)
+	reloadOnSIGHUP(t.Context(), hangup.Catch(), config.Default(), func() (*config.Config, error) { return config.Load(file) }, logger)
 
 	hangUp := func(content, want string) {
 		t.Helper()
