@@ -107,7 +107,7 @@ func TestPlacementOnTwoSockets(t *testing.T) {
 	for minor, numa := range []int{0, 0, 1, 1} {
 		tree.NVIDIA(minor, numa)
 	}
-	c := hardwareCluster(t, tree, `reserved_cpus = "4000"`, `reserved_memory = "1GiB"`)
+	c := hardwareCluster(t, tree, `reserved_cpus = "4000"`, `reserved_memory = "1GiB"`, "isolate_gpus = false")
 	c.runHardwareCases([]hardwareCase{
 		{"", "$rowel sinfo -h -o '%z %c %m'", "2:4:2 16 7168"},
 		{"-n2 -c2 --hint=nomultithread", "srun $masks", "0: 0x3|1: 0xC"},
