@@ -43,8 +43,8 @@ func isKernelLog(c *abi.CommandResult) bool {
 	return c.Name == builtInLog || c.Name == settings.Get("kernel_log").Text("dmesg")
 }
 
-// logFaults returns the faults of GPUs and NVSwitches in a kernel log.
-func logFaults(node *abi.CheckRequest, c *abi.CommandResult) (problems []string) {
+// logFaults returns the faults of GPUs and NVSwitches in a kernel log. listed are the GPUs that any command has listed.
+func logFaults(node *abi.CheckRequest, c *abi.CommandResult, listed []device) (problems []string) {
 	log := kmsg.Open(node, c, settings.Get("ignore_messages").Texts())
 	lines := slices.Collect(func(yield func(kmsg.Line) bool) {
 		for line := range log.Lines() {
@@ -54,6 +54,7 @@ func logFaults(node *abi.CheckRequest, c *abi.CommandResult) (problems []string)
 		}
 	})
 	xids, others := xidFaults(lines), kmsg.Find(slices.Values(lines), amdRules)
+	others = append(others, uninitialisedGPUs(&node.Facts, lines, listed)...)
 	log.Keep(slices.Concat(xids, others))
 	for _, f := range xids {
 		problems = append(problems, f.Fault)

@@ -20,7 +20,7 @@ var settings json.Value
 
 var check = sdk.Check{
 	Info: sdk.Info{
-		Name: "gpu", Version: "0.3.0", ConfigSchema: schema,
+		Name: "gpu", Version: "0.3.1", ConfigSchema: schema,
 		Description: "Drains nodes whose GPUs are missing, or have ECC, Xid, link, fabric or throttling faults.",
 	},
 	Inputs:    []string{abi.InputCommands, abi.InputState},
@@ -80,7 +80,7 @@ func inspect(node *abi.CheckRequest, c *abi.CommandResult, all []device) []strin
 	case isKernelLog(c) && c.Failure() != "":
 		return nil
 	case isKernelLog(c):
-		return logFaults(node, c)
+		return logFaults(node, c, all)
 	case c.Failure() != "":
 		return []string{c.Failure()}
 	case strings.Contains(c.Stdout, "</nvidia_smi_log>"):

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/rowelhq/rowel/plugins/internal/kmsg"
 	"github.com/rowelhq/rowel/sdk/abi"
 )
 
@@ -18,18 +20,48 @@ func expectedGPUs(facts *abi.Facts, driver string, attached int) int {
 	if configured := settings.Get("expect"); configured.Exists() {
 		return int(configured.Int(1))
 	}
-	bound := 0
-	for _, d := range facts.PCI {
-		if d.Driver == driver {
-			bound++
-		}
-	}
 	usable := attached
 	if facts.GPUs != nil {
 		usable = max(usable, int(*facts.GPUs))
 	}
 	// Each count can be too high: the bus has the GPUs of other containers too, and the usable ones are of all vendors.
-	return max(min(bound, usable), 1)
+	return max(min(boundTo(facts, driver), usable), 1)
+}
+
+// boundTo returns the number of a driver's PCI devices.
+func boundTo(facts *abi.Facts, driver string) (bound int) {
+	for _, d := range facts.PCI {
+		if d.Driver == driver {
+			bound++
+		}
+	}
+	return bound
+}
+
+// initRules match "NVRM: GPU 0000:3b:00.0: RmInitAdapter failed! (0x26:0xffff:1474)". Older drivers give no address.
+var initRules = []kmsg.Rule{{
+	Fault:    "not initialised (RmInitAdapter failed)",
+	Starts:   []string{"NVRM: GPU * RmInitAdapter", "NVRM: RmInitAdapter"},
+	Patterns: []string{"RmInitAdapter failed"},
+}}
+
+// uninitialisedGPUs returns the NVIDIA GPUs that the driver could not start, and that are still missing. The counts alone
+// cannot tell them from those of another container. Nor can the log alone: the driver does not log a later success.
+func uninitialisedGPUs(facts *abi.Facts, lines []kmsg.Line, listed []device) []kmsg.Finding {
+	listed = slices.DeleteFunc(slices.Clone(listed), func(d device) bool { return d.driver != driverNVIDIA })
+	working := len(listed)
+	if working == 0 && facts.GPUs != nil { // the check has no nvidia-smi
+		working = int(*facts.GPUs)
+	}
+	if working >= int(settings.Get("expect").Int(int64(boundTo(facts, driverNVIDIA)))) {
+		return nil
+	}
+	works := func(f kmsg.Finding) bool {
+		// nvidia-smi writes an address in capitals, and with eight digits for the domain.
+		isSame := func(d device) bool { return strings.HasSuffix(strings.ToLower(d.id), f.Device) }
+		return f.Device != "" && slices.ContainsFunc(listed, isSame)
+	}
+	return slices.DeleteFunc(kmsg.Find(slices.Values(lines), initRules), works)
 }
 
 // mostInThisBoot returns the highest reading since the node booted, which it keeps in the state as "BOOT_ID COUNT".

@@ -75,3 +75,50 @@ func TestGPUThatLeavesTheBusIsMissedUntilAReboot(t *testing.T) {
 		}
 	}
 }
+
+func TestGPUThatTheDriverCannotInitialise(t *testing.T) {
+	const (
+		failed = "[ 9.1] NVRM: GPU 0000:3b:00.0: RmInitAdapter failed! (0x26:0xffff:1474)\n" +
+			"[ 9.1] NVRM: GPU 0000:3b:00.0: rm_init_adapter failed, device minor number 2\n"
+		unnamed = "[ 9.1] NVRM: RmInitAdapter failed! (0x26:0xffff:1097)\n"
+		quoted  = "[ 9.1] process 'NVRM: GPU 0000:3b:00.0: RmInitAdapter failed!' started with executable stack\n"
+		fault   = "GPU 0000:3b:00.0: not initialised (RmInitAdapter failed)"
+	)
+	three := slices.Repeat([]string{"nvidia"}, 3)
+	withIt := strings.Replace(nvidia(""), `id="B"`, `id="00000000:3B:00.0"`, 1)
+	for name, test := range map[string]struct {
+		config, list, log string
+		facts             abi.Facts
+		want              string
+	}{
+		"missing":               {list: nvidia(""), log: failed + failed, facts: facts(2, three...), want: fault},
+		"no address":            {list: nvidia(""), log: unnamed, facts: facts(2, three...), want: "GPU: not initialised (RmInitAdapter failed)"},
+		"only the log":          {log: failed, facts: facts(2, three...), want: fault},
+		"too few expected":      {config: `"expect":3`, log: failed, facts: facts(2, three...), want: fault},
+		"initialised later":     {list: nvidia(""), log: failed + unnamed, facts: facts(1, "nvidia", "nvidia")},
+		"later, in a container": {list: withIt, log: failed, facts: facts(2, three...)},
+		"later, only the log":   {log: failed, facts: facts(3, three...)},
+		"unbound since":         {list: nvidia(""), log: failed, facts: facts(2, "nvidia", "nvidia", "vfio-pci")},
+		"written off":           {config: `"expect":2`, list: nvidia(""), log: failed, facts: facts(2, three...)},
+		"quoted":                {list: nvidia(""), log: quoted, facts: facts(2, three...)},
+	} {
+		node := abi.CheckRequest{Facts: test.facts, Commands: []abi.CommandResult{{Name: builtInLog, Stdout: test.log}}}
+		if test.list != "" {
+			node.Commands = append(node.Commands, abi.CommandResult{Name: "tool", Stdout: test.list})
+		}
+		if got := sdktest.Judge(t, check, "{"+test.config+"}", node).Reason; got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestFailedInitialisationOutlastsAWrappedLog(t *testing.T) {
+	noise := strings.Repeat("[ 90.1] nfs: server home not responding\n", 200)
+	node := abi.CheckRequest{Facts: facts(1, "nvidia", "nvidia"), Data: abi.NewData(abi.State{})}
+	for i, log := range []string{"[ 9.1] NVRM: GPU 0000:3b:00.0: RmInitAdapter failed! (0x62:0x40:1860)\n" + noise, noise} {
+		node.Commands = []abi.CommandResult{{Name: builtInLog, Stdout: log}}
+		if got := sdktest.Judge(t, check, "{}", node).Reason; !strings.Contains(got, "RmInitAdapter failed") {
+			t.Errorf("run %d: got %q", i, got)
+		}
+	}
+}
