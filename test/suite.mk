@@ -1,7 +1,7 @@
 # The parts of test-all, and the tests that it leaves out. The Makefile includes this file.
 
 .PHONY: lint-scripts test-rust reference test-rest test-chaos test-cluster test-slow test-race test-kubernetes test-timed test-short test-packages test-slurm
-.PHONY: test-pairs test-release-candidate compat test-mutations test-planted test-ecosystem test-parallelcluster test-differential test-migration test-fidelity test-kubelet test-node torture fuzz bench bench-peers bench-containers soak
+.PHONY: test-pairs test-release-candidate compat test-mutations test-planted test-ecosystem test-parallelcluster test-differential test-migration test-fidelity test-kubelet test-node test-gpu test-gpu-archive torture fuzz bench bench-peers bench-containers soak
 
 ##@ Longer tests and benchmarks
 
@@ -72,7 +72,7 @@ reference: plugins ## generate the pages of docs/reference from the source
 
 LINTED_SCRIPTS = .ci/run core/buildinfo/version.sh test/scripts/*.sh test/testdata/*.sh test/differential/testdata/move/*.sh test/differential/testdata/fidelity/*.sh \
 	$(patsubst %,test/%/testdata/*.sh,compat ecosystem differential install/systemd install/release node) \
-	test/ecosystem/testdata/pytorch/*.sh test/differential/testdata/rerun/*.sh test/node/run.sh test/node/testdata/guest/usr/local/sbin/* \
+	test/ecosystem/testdata/pytorch/*.sh test/differential/testdata/rerun/*.sh test/gpu/stage.sh test/gpu/testdata/*.sh test/node/run.sh test/node/testdata/guest/usr/local/sbin/* \
 	$(addprefix deploy/package/,*.sh preinst postinst prerm postrm slurm/postinst slurm/prerm) \
 	test/ecosystem/testdata/parallelcluster/*.sh kubernetes/test/kubelet/run.sh kubernetes/test/kubelet/testdata/guest/init
 
@@ -146,6 +146,18 @@ test-kubelet: ## test the image and the manifests with a real kubelet in a QEMU 
 test-node: SEEDS = 1-20
 test-node: deb ## test the Debian package in a QEMU guest with cgroup v2 and homes on NFS, also under the faults of SEEDS; requires root
 	test/node/run.sh go test -count=1 -vet=off -v -timeout 2h $(TAGS),node ./test/node $(NEWEST_DEB) -seeds '$(SEEDS)' $(TESTFLAGS)
+
+GPU_TEST = rowel-gpu-test
+
+test-gpu-archive: plugins ## build bin/rowel-gpu-test.tar.xz, which tests a machine with NVIDIA GPUs without Go or a network
+	rm -rf bin/$(GPU_TEST)
+	test/gpu/stage.sh bin/$(GPU_TEST)
+	go build -ldflags '-s -w -X main.version=$(VERSION)' -o bin/$(GPU_TEST)/rowel ./cmd/rowel
+	cp LICENSE bin/$(GPU_TEST)
+	XZ_OPT="$${XZ_OPT:--T0}" tar -C bin --owner=0 --group=0 -cJf bin/$(GPU_TEST).tar.xz $(GPU_TEST)
+
+test-gpu: test-gpu-archive ## run that archive's test on this machine, with the options in GPUFLAGS; requires an NVIDIA GPU and root
+	cd bin && $(GPU_TEST)/test-gpu $(GPUFLAGS)
 
 test-release-candidate: ## run every suite of .ci/run and the long ones, or SUITES, with the release's flags; takes several hours
 	FAST= .ci/run $(or $(SUITES),-release)
