@@ -125,6 +125,8 @@ var callRules = map[string]callRule{
 	wireconnect.BackupServicePreviewProcedure:               {action: "preview a restore", role: core.RoleAdmin},
 	wireconnect.BackupStatusServiceRecordProcedure:          {action: "record the outcome of a backup", role: core.RoleAdmin},
 	wireconnect.ArchiveServiceTakeOverProcedure:             {action: "take the archive over", role: core.RoleAdmin},
+	wireconnect.BackupKeyServiceListProcedure:               {action: "list the public keys for backups", role: core.RoleAdmin, recovery: true},
+	wireconnect.BackupKeyServiceUnwrapProcedure:             {action: "decrypt a backup", role: core.RoleAdmin, ownEvent: true},
 	wireconnect.StepServiceListProcedure:                    {action: "list job steps", role: core.RoleViewer, scope: shown},
 	wireconnect.StepServiceSignalProcedure:                  {action: "signal or cancel job steps", role: core.RoleUser, scope: owned},
 	wireconnect.StepServiceEndedProcedure:                   {action: "copy the history of job steps", role: core.RoleViewer, scope: shown},
@@ -218,6 +220,7 @@ func register(s *Server, handle func(string, http.Handler), options ...connect.H
 	handle(wireconnect.NewBackupServiceHandler(backupService{s}, options...))
 	handle(wireconnect.NewBackupStatusServiceHandler(backupStatusService{s}, options...))
 	handle(wireconnect.NewArchiveServiceHandler(archiveService{s}, options...))
+	handle(wireconnect.NewBackupKeyServiceHandler(backupKeyService{s}, options...))
 	handle(wireconnect.NewStepServiceHandler(stepService{s}, options...))
 	handle(wireconnect.NewLiveJobServiceHandler(liveJobService{s}, options...))
 }
@@ -641,6 +644,16 @@ type archiveService struct{ server *Server }
 
 func (s archiveService) TakeOver(ctx context.Context, request *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error) {
 	return onLeader(ctx, s.server, request, wireconnect.ArchiveServiceClient.TakeOver, s.takeOver)
+}
+
+type backupKeyService struct{ server *Server }
+
+func (s backupKeyService) List(ctx context.Context, request *connect.Request[wire.ListBackupKeysRequest]) (*connect.Response[wire.ListBackupKeysResponse], error) {
+	return respond(s.list(ctx, request.Msg))
+}
+
+func (s backupKeyService) Unwrap(ctx context.Context, request *connect.Request[wire.UnwrapBackupKeyRequest]) (*connect.Response[wire.UnwrapBackupKeyResponse], error) {
+	return respond(s.unwrap(ctx, request.Msg))
 }
 
 type stepService struct{ server *Server }

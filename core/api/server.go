@@ -154,6 +154,8 @@ type Config struct {
 
 	// TakeOverArchive has the database refuse the other clusters of this name, and returns their number; nil: there is none.
 	TakeOverArchive func(context.Context) (refused int, _ error)
+	// BackupKeys returns this controller's keys; nil, or a nil result: backups are not encrypted.
+	BackupKeys func() BackupKeys
 	// Ended is history.History's, for other controllers.
 	Ended func(after history.Mark, limit int) ([]*core.Job, history.Mark, error)
 	Steps *StepConfig // nil: no job steps
@@ -222,12 +224,12 @@ type Server struct {
 
 	admissionLoop, updatesLoop *watchdog.Loop
 
-	joinFiles, slurmConfFiles bounded.Gate
-	descriptors               fdlimit.Budget
-	installs                  chan struct{}             // a token for each module that is being uploaded
-	updates                   chan struct{}             // a token for the job update that is being validated and applied
-	restores                  chan struct{}             // a token for the snapshot that is being uploaded
-	rebuiltAt                 atomic.Pointer[time.Time] // when this controller has last restored a lost cluster
+	joinFiles, slurmConfFiles, backupKeyFiles bounded.Gate
+	descriptors                               fdlimit.Budget
+	installs                                  chan struct{}             // a token for each module that is being uploaded
+	updates                                   chan struct{}             // a token for the job update that is being validated and applied
+	restores                                  chan struct{}             // a token for the snapshot that is being uploaded
+	rebuiltAt                                 atomic.Pointer[time.Time] // when this controller has last restored a lost cluster
 }
 
 // NewServer returns a server; Serve runs it.
@@ -266,6 +268,7 @@ func NewServer(config Config) *Server {
 		admissionLoop: config.Loops.Loop("admission", watchdog.Leading),
 		updatesLoop:   config.Loops.Loop("updates", watchdog.Leading),
 
+		backupKeyFiles: bounded.Gate{Resource: "a key for backups on controller " + config.Name, Limit: 10 * time.Second},
 		joinFiles:      bounded.Gate{Resource: "a file for joining machines on controller " + config.Name, Limit: 10 * time.Second},
 		slurmConfFiles: bounded.Gate{Resource: "slurm.conf on controller " + config.Name, Limit: slurmConfTimeout},
 	}

@@ -169,7 +169,7 @@ func (k *checker) raft() {
 	if r.CleanupDeadAfter != 0 {
 		k.atLeast("raft.cleanup_dead_after", r.CleanupDeadAfter, minCleanup)
 	}
-	k.oneOf("raft.on_removed", r.OnRemoved, OnRemovedExit, OnRemovedWait)
+	k.oneOf("raft.on_removed", r.OnRemoved, OnRemovedExit, OnRemovedWait, OnRemovedRejoin)
 	k.between("raft.disk_reserve", r.DiskReserve, 0, TiB)
 }
 
@@ -270,6 +270,9 @@ func (k *checker) limits() {
 	k.atLeast("mail.timeout", k.Mail.Timeout, time.Second)
 	if path := k.Reconfigure.SlurmConf; path != "" && !filepath.IsAbs(path) {
 		k.addf("reconfigure.slurm_conf", "%.80q is not an absolute path", path)
+	}
+	if path := k.Backup.PublicKeyFile; path != "" && !filepath.IsAbs(path) {
+		k.addf("backup.public_key_file", "%.80q is not an absolute path", path)
 	}
 	for _, path := range k.Backup.KeptElsewhere {
 		if !filepath.IsAbs(path) {

@@ -95,13 +95,15 @@ type Raft struct {
 	JoinOnly          bool          `hcl:"join_only"`          // never makes a cluster
 	StabilizationTime time.Duration `hcl:"stabilization_time"` // before a new replica gets a vote
 	CleanupDeadAfter  time.Duration `hcl:"cleanup_dead_after"` // 0: never
-	OnRemoved         string        `hcl:"on_removed"`         // exit, wait
+	OnRemoved         string        `hcl:"on_removed"`         // exit, wait, rejoin
 }
 
 // What a controller does once it is no longer a member.
 const (
 	OnRemovedExit = "exit"
 	OnRemovedWait = "wait"
+	// OnRemovedRejoin exits too. The next start sets the data aside, and joins as a new member.
+	OnRemovedRejoin = "rejoin"
 )
 
 // Listener is a port that can be switched off: probes, metrics.
@@ -228,6 +230,8 @@ type Reconfigure struct {
 type Backup struct {
 	Pipe          string   `hcl:"pipe"`           // the default of --pipe for scheduled backups; empty: none
 	KeptElsewhere []string `hcl:"kept_elsewhere"` // absolute paths of files and directories that no backup is expected to have
+
+	PublicKeyFile string `hcl:"public_key_file"` // has the public half of the recovery key; empty: recovery.pub in JoinDir
 }
 
 // Seed is a plugin that a new cluster starts with. In the file it is a block of its

@@ -45,6 +45,9 @@ func readersOf(key string) Daemon {
 	case "api", "raft", "probes", "metrics", "bootstrap", "join_dir":
 		return ControllerDaemon
 	}
+	if key == "backup.public_key_file" {
+		return ControllerDaemon
+	}
 	if readers := SharersOf(key); readers != 0 {
 		return readers
 	}

@@ -26,6 +26,12 @@ var ErrCorrupt = datadir.ErrCorrupt
 // ErrLocked is wrapped by the errors of Open and OpenOffline when another process uses the data directory.
 var ErrLocked = datadir.ErrLocked
 
+// LockDir takes the lock that a running member holds on its data directory, until release is called.
+func LockDir(dir string) (release func(), _ error) { return datadir.Lock(dir) }
+
+// SyncDir makes the creation and renaming of a directory's files durable.
+func SyncDir(dir string) error { return datadir.Sync(dir) }
+
 // Damage describes corruption in a data directory: its File (relative to Offline.Dir), byte Offset (-1 if unknown),
 // log Index (0 for none) and Problem.
 type Damage = datadir.Damage

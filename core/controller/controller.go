@@ -45,6 +45,8 @@ type Controller struct {
 	Reload func() ([]string, error)
 	// SlurmConf applies slurm.conf after Reload; nil: this controller cannot. Set it before Run.
 	SlurmConf api.SlurmConf
+	// BackupKeys encrypt and decrypt backups; nil: this controller has none. Set it before Run.
+	BackupKeys api.BackupKeys
 
 	// Settled closes once the controller runs the shared settings that it is going to keep; nil: it follows none. Until then
 	// it deletes no history, and at first it does no work as a leader. Set it before Run.

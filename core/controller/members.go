@@ -103,7 +103,10 @@ func (c *Controller) isRemoved() bool {
 // leaveWhenRemoved stops the process once this replica is no longer a member, if the
 // configuration says so. Else it waits, unready, until it is added again. It is a task.
 func (c *Controller) leaveWhenRemoved(ctx context.Context, stop func()) error {
-	if c.config.Raft.OnRemoved == config.OnRemovedExit && c.awaitRemoval(ctx) {
+	if c.config.Raft.OnRemoved != config.OnRemovedWait && c.awaitRemoval(ctx) {
+		if c.config.Raft.OnRemoved == config.OnRemovedRejoin {
+			c.markRemoved()
+		}
 		c.log.Warn("stopping, because this controller is no longer a member of its cluster", "on_removed", c.config.Raft.OnRemoved)
 		supervisor.EndStart()
 		time.Sleep(answersTime) // the request to remove it may have come through this controller

@@ -37,7 +37,8 @@ func (c *Controller) open(ctx context.Context) error {
 		c.log.Error("optional input is unusable", "error", err)
 	}
 	steps := []func(context.Context) error{
-		c.openCredentials, c.openPorts, c.openProbe, c.openPlugins, c.openHistory, c.openMember, c.openSocket, c.openComponents,
+		c.openCredentials, c.openPorts, c.openProbe, c.openPlugins, c.setAsideRemovedData, c.openHistory, c.openMember, c.openSocket,
+		c.openComponents,
 	}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
@@ -220,6 +221,7 @@ func (c *Controller) openComponents(context.Context) error {
 		History:          localHistory{c.history},
 		Archive:          c.archived(),
 		TakeOverArchive:  c.takeOverArchive,
+		BackupKeys:       func() api.BackupKeys { return c.BackupKeys },
 		Ended:            c.history.Ended,
 		Steps:            c.stepConfig(),
 		Imports:          c.importConfig(),

@@ -24,6 +24,206 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type ListBackupKeysRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Local         bool                   `protobuf:"varint,1,opt,name=local,proto3" json:"local,omitempty"` // ask no other controller
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListBackupKeysRequest) Reset() {
+	*x = ListBackupKeysRequest{}
+	mi := &file_core_wire_snapshot_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListBackupKeysRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListBackupKeysRequest) ProtoMessage() {}
+
+func (x *ListBackupKeysRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_snapshot_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListBackupKeysRequest.ProtoReflect.Descriptor instead.
+func (*ListBackupKeysRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *ListBackupKeysRequest) GetLocal() bool {
+	if x != nil {
+		return x.Local
+	}
+	return false
+}
+
+type ListBackupKeysResponse struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	RecoveryKeys   []string               `protobuf:"bytes,1,rep,name=recovery_keys,json=recoveryKeys,proto3" json:"recovery_keys,omitempty"` // empty: backups are not encrypted
+	ControllerKeys []string               `protobuf:"bytes,2,rep,name=controller_keys,json=controllerKeys,proto3" json:"controller_keys,omitempty"`
+	Warning        string                 `protobuf:"bytes,3,opt,name=warning,proto3" json:"warning,omitempty"` // why this controller has no recovery key, although its configuration names one
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ListBackupKeysResponse) Reset() {
+	*x = ListBackupKeysResponse{}
+	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListBackupKeysResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListBackupKeysResponse) ProtoMessage() {}
+
+func (x *ListBackupKeysResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListBackupKeysResponse.ProtoReflect.Descriptor instead.
+func (*ListBackupKeysResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ListBackupKeysResponse) GetRecoveryKeys() []string {
+	if x != nil {
+		return x.RecoveryKeys
+	}
+	return nil
+}
+
+func (x *ListBackupKeysResponse) GetControllerKeys() []string {
+	if x != nil {
+		return x.ControllerKeys
+	}
+	return nil
+}
+
+func (x *ListBackupKeysResponse) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
+}
+
+type UnwrapBackupKeyRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Header        []byte                 `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"` // of the encrypted file
+	Local         bool                   `protobuf:"varint,2,opt,name=local,proto3" json:"local,omitempty"`  // ask no other controller
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnwrapBackupKeyRequest) Reset() {
+	*x = UnwrapBackupKeyRequest{}
+	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnwrapBackupKeyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnwrapBackupKeyRequest) ProtoMessage() {}
+
+func (x *UnwrapBackupKeyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnwrapBackupKeyRequest.ProtoReflect.Descriptor instead.
+func (*UnwrapBackupKeyRequest) Descriptor() ([]byte, []int) {
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *UnwrapBackupKeyRequest) GetHeader() []byte {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+func (x *UnwrapBackupKeyRequest) GetLocal() bool {
+	if x != nil {
+		return x.Local
+	}
+	return false
+}
+
+type UnwrapBackupKeyResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FileKey       []byte                 `protobuf:"bytes,1,opt,name=file_key,json=fileKey,proto3" json:"file_key,omitempty"` // empty: no controller that has answered is a recipient
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnwrapBackupKeyResponse) Reset() {
+	*x = UnwrapBackupKeyResponse{}
+	mi := &file_core_wire_snapshot_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnwrapBackupKeyResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnwrapBackupKeyResponse) ProtoMessage() {}
+
+func (x *UnwrapBackupKeyResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_core_wire_snapshot_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnwrapBackupKeyResponse.ProtoReflect.Descriptor instead.
+func (*UnwrapBackupKeyResponse) Descriptor() ([]byte, []int) {
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *UnwrapBackupKeyResponse) GetFileKey() []byte {
+	if x != nil {
+		return x.FileKey
+	}
+	return nil
+}
+
 type TakeOverArchiveRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -32,7 +232,7 @@ type TakeOverArchiveRequest struct {
 
 func (x *TakeOverArchiveRequest) Reset() {
 	*x = TakeOverArchiveRequest{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[0]
+	mi := &file_core_wire_snapshot_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -44,7 +244,7 @@ func (x *TakeOverArchiveRequest) String() string {
 func (*TakeOverArchiveRequest) ProtoMessage() {}
 
 func (x *TakeOverArchiveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[0]
+	mi := &file_core_wire_snapshot_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -57,7 +257,7 @@ func (x *TakeOverArchiveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverArchiveRequest.ProtoReflect.Descriptor instead.
 func (*TakeOverArchiveRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{0}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{4}
 }
 
 type TakeOverArchiveResponse struct {
@@ -69,7 +269,7 @@ type TakeOverArchiveResponse struct {
 
 func (x *TakeOverArchiveResponse) Reset() {
 	*x = TakeOverArchiveResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	mi := &file_core_wire_snapshot_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -81,7 +281,7 @@ func (x *TakeOverArchiveResponse) String() string {
 func (*TakeOverArchiveResponse) ProtoMessage() {}
 
 func (x *TakeOverArchiveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[1]
+	mi := &file_core_wire_snapshot_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -94,7 +294,7 @@ func (x *TakeOverArchiveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeOverArchiveResponse.ProtoReflect.Descriptor instead.
 func (*TakeOverArchiveResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{1}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *TakeOverArchiveResponse) GetRefused() uint32 {
@@ -114,7 +314,7 @@ type BackupHistoryRequest struct {
 
 func (x *BackupHistoryRequest) Reset() {
 	*x = BackupHistoryRequest{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	mi := &file_core_wire_snapshot_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -126,7 +326,7 @@ func (x *BackupHistoryRequest) String() string {
 func (*BackupHistoryRequest) ProtoMessage() {}
 
 func (x *BackupHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[2]
+	mi := &file_core_wire_snapshot_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -139,7 +339,7 @@ func (x *BackupHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHistoryRequest.ProtoReflect.Descriptor instead.
 func (*BackupHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{2}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *BackupHistoryRequest) GetIndex() uint64 {
@@ -165,7 +365,7 @@ type RecordBackupRequest struct {
 
 func (x *RecordBackupRequest) Reset() {
 	*x = RecordBackupRequest{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[3]
+	mi := &file_core_wire_snapshot_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -177,7 +377,7 @@ func (x *RecordBackupRequest) String() string {
 func (*RecordBackupRequest) ProtoMessage() {}
 
 func (x *RecordBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[3]
+	mi := &file_core_wire_snapshot_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -190,7 +390,7 @@ func (x *RecordBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackupRequest.ProtoReflect.Descriptor instead.
 func (*RecordBackupRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{3}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RecordBackupRequest) GetBackup() *RecordBackup {
@@ -208,7 +408,7 @@ type RecordBackupResponse struct {
 
 func (x *RecordBackupResponse) Reset() {
 	*x = RecordBackupResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[4]
+	mi := &file_core_wire_snapshot_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -220,7 +420,7 @@ func (x *RecordBackupResponse) String() string {
 func (*RecordBackupResponse) ProtoMessage() {}
 
 func (x *RecordBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[4]
+	mi := &file_core_wire_snapshot_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -233,7 +433,7 @@ func (x *RecordBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackupResponse.ProtoReflect.Descriptor instead.
 func (*RecordBackupResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{4}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{8}
 }
 
 type PreviewRestoreResponse struct {
@@ -247,7 +447,7 @@ type PreviewRestoreResponse struct {
 
 func (x *PreviewRestoreResponse) Reset() {
 	*x = PreviewRestoreResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[5]
+	mi := &file_core_wire_snapshot_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -259,7 +459,7 @@ func (x *PreviewRestoreResponse) String() string {
 func (*PreviewRestoreResponse) ProtoMessage() {}
 
 func (x *PreviewRestoreResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[5]
+	mi := &file_core_wire_snapshot_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -272,7 +472,7 @@ func (x *PreviewRestoreResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRestoreResponse.ProtoReflect.Descriptor instead.
 func (*PreviewRestoreResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{5}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PreviewRestoreResponse) GetRestored() *RestoreSnapshotResponse {
@@ -309,7 +509,7 @@ type RestoreEffect struct {
 
 func (x *RestoreEffect) Reset() {
 	*x = RestoreEffect{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[6]
+	mi := &file_core_wire_snapshot_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -321,7 +521,7 @@ func (x *RestoreEffect) String() string {
 func (*RestoreEffect) ProtoMessage() {}
 
 func (x *RestoreEffect) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[6]
+	mi := &file_core_wire_snapshot_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -334,7 +534,7 @@ func (x *RestoreEffect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreEffect.ProtoReflect.Descriptor instead.
 func (*RestoreEffect) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{6}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RestoreEffect) GetEffect() string {
@@ -375,7 +575,7 @@ type SaveSnapshotRequest struct {
 
 func (x *SaveSnapshotRequest) Reset() {
 	*x = SaveSnapshotRequest{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[7]
+	mi := &file_core_wire_snapshot_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -387,7 +587,7 @@ func (x *SaveSnapshotRequest) String() string {
 func (*SaveSnapshotRequest) ProtoMessage() {}
 
 func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[7]
+	mi := &file_core_wire_snapshot_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -400,7 +600,7 @@ func (x *SaveSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{7}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SaveSnapshotRequest) GetStale() bool {
@@ -430,7 +630,7 @@ type SaveSnapshotResponse struct {
 
 func (x *SaveSnapshotResponse) Reset() {
 	*x = SaveSnapshotResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[8]
+	mi := &file_core_wire_snapshot_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -442,7 +642,7 @@ func (x *SaveSnapshotResponse) String() string {
 func (*SaveSnapshotResponse) ProtoMessage() {}
 
 func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[8]
+	mi := &file_core_wire_snapshot_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -455,7 +655,7 @@ func (x *SaveSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*SaveSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{8}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SaveSnapshotResponse) GetPart() isSaveSnapshotResponse_Part {
@@ -512,7 +712,7 @@ type RestoreSnapshotRequest struct {
 
 func (x *RestoreSnapshotRequest) Reset() {
 	*x = RestoreSnapshotRequest{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[9]
+	mi := &file_core_wire_snapshot_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -524,7 +724,7 @@ func (x *RestoreSnapshotRequest) String() string {
 func (*RestoreSnapshotRequest) ProtoMessage() {}
 
 func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[9]
+	mi := &file_core_wire_snapshot_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -537,7 +737,7 @@ func (x *RestoreSnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotRequest.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{9}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RestoreSnapshotRequest) GetPart() isRestoreSnapshotRequest_Part {
@@ -592,7 +792,7 @@ type RestoreSnapshotHeader struct {
 
 func (x *RestoreSnapshotHeader) Reset() {
 	*x = RestoreSnapshotHeader{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[10]
+	mi := &file_core_wire_snapshot_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -604,7 +804,7 @@ func (x *RestoreSnapshotHeader) String() string {
 func (*RestoreSnapshotHeader) ProtoMessage() {}
 
 func (x *RestoreSnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[10]
+	mi := &file_core_wire_snapshot_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -617,7 +817,7 @@ func (x *RestoreSnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotHeader.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{10}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RestoreSnapshotHeader) GetForeign() bool {
@@ -656,7 +856,7 @@ type RestoreSnapshotResponse struct {
 
 func (x *RestoreSnapshotResponse) Reset() {
 	*x = RestoreSnapshotResponse{}
-	mi := &file_core_wire_snapshot_proto_msgTypes[11]
+	mi := &file_core_wire_snapshot_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -668,7 +868,7 @@ func (x *RestoreSnapshotResponse) String() string {
 func (*RestoreSnapshotResponse) ProtoMessage() {}
 
 func (x *RestoreSnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_core_wire_snapshot_proto_msgTypes[11]
+	mi := &file_core_wire_snapshot_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -681,7 +881,7 @@ func (x *RestoreSnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreSnapshotResponse.ProtoReflect.Descriptor instead.
 func (*RestoreSnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{11}
+	return file_core_wire_snapshot_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RestoreSnapshotResponse) GetJobs() uint64 {
@@ -737,7 +937,18 @@ var File_core_wire_snapshot_proto protoreflect.FileDescriptor
 
 const file_core_wire_snapshot_proto_rawDesc = "" +
 	"\n" +
-	"\x18core/wire/snapshot.proto\x12\browel.v1\x1a\x13core/wire/log.proto\x1a\x17core/wire/history.proto\"\x18\n" +
+	"\x18core/wire/snapshot.proto\x12\browel.v1\x1a\x13core/wire/log.proto\x1a\x17core/wire/history.proto\"-\n" +
+	"\x15ListBackupKeysRequest\x12\x14\n" +
+	"\x05local\x18\x01 \x01(\bR\x05local\"\x80\x01\n" +
+	"\x16ListBackupKeysResponse\x12#\n" +
+	"\rrecovery_keys\x18\x01 \x03(\tR\frecoveryKeys\x12'\n" +
+	"\x0fcontroller_keys\x18\x02 \x03(\tR\x0econtrollerKeys\x12\x18\n" +
+	"\awarning\x18\x03 \x01(\tR\awarning\"F\n" +
+	"\x16UnwrapBackupKeyRequest\x12\x16\n" +
+	"\x06header\x18\x01 \x01(\fR\x06header\x12\x14\n" +
+	"\x05local\x18\x02 \x01(\bR\x05local\"4\n" +
+	"\x17UnwrapBackupKeyResponse\x12\x19\n" +
+	"\bfile_key\x18\x01 \x01(\fR\afileKey\"\x18\n" +
 	"\x16TakeOverArchiveRequest\"3\n" +
 	"\x17TakeOverArchiveResponse\x12\x18\n" +
 	"\arefused\x18\x01 \x01(\rR\arefused\"B\n" +
@@ -790,7 +1001,10 @@ const file_core_wire_snapshot_proto_rawDesc = "" +
 	"\x13BackupStatusService\x12G\n" +
 	"\x06Record\x12\x1d.rowel.v1.RecordBackupRequest\x1a\x1e.rowel.v1.RecordBackupResponse2a\n" +
 	"\x0eArchiveService\x12O\n" +
-	"\bTakeOver\x12 .rowel.v1.TakeOverArchiveRequest\x1a!.rowel.v1.TakeOverArchiveResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
+	"\bTakeOver\x12 .rowel.v1.TakeOverArchiveRequest\x1a!.rowel.v1.TakeOverArchiveResponse2\xac\x01\n" +
+	"\x10BackupKeyService\x12I\n" +
+	"\x04List\x12\x1f.rowel.v1.ListBackupKeysRequest\x1a .rowel.v1.ListBackupKeysResponse\x12M\n" +
+	"\x06Unwrap\x12 .rowel.v1.UnwrapBackupKeyRequest\x1a!.rowel.v1.UnwrapBackupKeyResponseB$Z\"github.com/rowelhq/rowel/core/wireb\x06proto3"
 
 var (
 	file_core_wire_snapshot_proto_rawDescOnce sync.Once
@@ -805,44 +1019,52 @@ func file_core_wire_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var (
-	file_core_wire_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+	file_core_wire_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 	file_core_wire_snapshot_proto_goTypes  = []any{
-		(*TakeOverArchiveRequest)(nil),  // 0: rowel.v1.TakeOverArchiveRequest
-		(*TakeOverArchiveResponse)(nil), // 1: rowel.v1.TakeOverArchiveResponse
-		(*BackupHistoryRequest)(nil),    // 2: rowel.v1.BackupHistoryRequest
-		(*RecordBackupRequest)(nil),     // 3: rowel.v1.RecordBackupRequest
-		(*RecordBackupResponse)(nil),    // 4: rowel.v1.RecordBackupResponse
-		(*PreviewRestoreResponse)(nil),  // 5: rowel.v1.PreviewRestoreResponse
-		(*RestoreEffect)(nil),           // 6: rowel.v1.RestoreEffect
-		(*SaveSnapshotRequest)(nil),     // 7: rowel.v1.SaveSnapshotRequest
-		(*SaveSnapshotResponse)(nil),    // 8: rowel.v1.SaveSnapshotResponse
-		(*RestoreSnapshotRequest)(nil),  // 9: rowel.v1.RestoreSnapshotRequest
-		(*RestoreSnapshotHeader)(nil),   // 10: rowel.v1.RestoreSnapshotHeader
-		(*RestoreSnapshotResponse)(nil), // 11: rowel.v1.RestoreSnapshotResponse
-		(*RecordBackup)(nil),            // 12: rowel.v1.RecordBackup
-		(*ImportBatch)(nil),             // 13: rowel.v1.ImportBatch
+		(*ListBackupKeysRequest)(nil),   // 0: rowel.v1.ListBackupKeysRequest
+		(*ListBackupKeysResponse)(nil),  // 1: rowel.v1.ListBackupKeysResponse
+		(*UnwrapBackupKeyRequest)(nil),  // 2: rowel.v1.UnwrapBackupKeyRequest
+		(*UnwrapBackupKeyResponse)(nil), // 3: rowel.v1.UnwrapBackupKeyResponse
+		(*TakeOverArchiveRequest)(nil),  // 4: rowel.v1.TakeOverArchiveRequest
+		(*TakeOverArchiveResponse)(nil), // 5: rowel.v1.TakeOverArchiveResponse
+		(*BackupHistoryRequest)(nil),    // 6: rowel.v1.BackupHistoryRequest
+		(*RecordBackupRequest)(nil),     // 7: rowel.v1.RecordBackupRequest
+		(*RecordBackupResponse)(nil),    // 8: rowel.v1.RecordBackupResponse
+		(*PreviewRestoreResponse)(nil),  // 9: rowel.v1.PreviewRestoreResponse
+		(*RestoreEffect)(nil),           // 10: rowel.v1.RestoreEffect
+		(*SaveSnapshotRequest)(nil),     // 11: rowel.v1.SaveSnapshotRequest
+		(*SaveSnapshotResponse)(nil),    // 12: rowel.v1.SaveSnapshotResponse
+		(*RestoreSnapshotRequest)(nil),  // 13: rowel.v1.RestoreSnapshotRequest
+		(*RestoreSnapshotHeader)(nil),   // 14: rowel.v1.RestoreSnapshotHeader
+		(*RestoreSnapshotResponse)(nil), // 15: rowel.v1.RestoreSnapshotResponse
+		(*RecordBackup)(nil),            // 16: rowel.v1.RecordBackup
+		(*ImportBatch)(nil),             // 17: rowel.v1.ImportBatch
 	}
 )
 
 var file_core_wire_snapshot_proto_depIdxs = []int32{
-	12, // 0: rowel.v1.RecordBackupRequest.backup:type_name -> rowel.v1.RecordBackup
-	11, // 1: rowel.v1.PreviewRestoreResponse.restored:type_name -> rowel.v1.RestoreSnapshotResponse
-	6,  // 2: rowel.v1.PreviewRestoreResponse.effects:type_name -> rowel.v1.RestoreEffect
-	10, // 3: rowel.v1.RestoreSnapshotRequest.header:type_name -> rowel.v1.RestoreSnapshotHeader
-	7,  // 4: rowel.v1.SnapshotService.Save:input_type -> rowel.v1.SaveSnapshotRequest
-	9,  // 5: rowel.v1.SnapshotService.Restore:input_type -> rowel.v1.RestoreSnapshotRequest
-	2,  // 6: rowel.v1.BackupService.History:input_type -> rowel.v1.BackupHistoryRequest
-	9,  // 7: rowel.v1.BackupService.Preview:input_type -> rowel.v1.RestoreSnapshotRequest
-	3,  // 8: rowel.v1.BackupStatusService.Record:input_type -> rowel.v1.RecordBackupRequest
-	0,  // 9: rowel.v1.ArchiveService.TakeOver:input_type -> rowel.v1.TakeOverArchiveRequest
-	8,  // 10: rowel.v1.SnapshotService.Save:output_type -> rowel.v1.SaveSnapshotResponse
-	11, // 11: rowel.v1.SnapshotService.Restore:output_type -> rowel.v1.RestoreSnapshotResponse
-	13, // 12: rowel.v1.BackupService.History:output_type -> rowel.v1.ImportBatch
-	5,  // 13: rowel.v1.BackupService.Preview:output_type -> rowel.v1.PreviewRestoreResponse
-	4,  // 14: rowel.v1.BackupStatusService.Record:output_type -> rowel.v1.RecordBackupResponse
-	1,  // 15: rowel.v1.ArchiveService.TakeOver:output_type -> rowel.v1.TakeOverArchiveResponse
-	10, // [10:16] is the sub-list for method output_type
-	4,  // [4:10] is the sub-list for method input_type
+	16, // 0: rowel.v1.RecordBackupRequest.backup:type_name -> rowel.v1.RecordBackup
+	15, // 1: rowel.v1.PreviewRestoreResponse.restored:type_name -> rowel.v1.RestoreSnapshotResponse
+	10, // 2: rowel.v1.PreviewRestoreResponse.effects:type_name -> rowel.v1.RestoreEffect
+	14, // 3: rowel.v1.RestoreSnapshotRequest.header:type_name -> rowel.v1.RestoreSnapshotHeader
+	11, // 4: rowel.v1.SnapshotService.Save:input_type -> rowel.v1.SaveSnapshotRequest
+	13, // 5: rowel.v1.SnapshotService.Restore:input_type -> rowel.v1.RestoreSnapshotRequest
+	6,  // 6: rowel.v1.BackupService.History:input_type -> rowel.v1.BackupHistoryRequest
+	13, // 7: rowel.v1.BackupService.Preview:input_type -> rowel.v1.RestoreSnapshotRequest
+	7,  // 8: rowel.v1.BackupStatusService.Record:input_type -> rowel.v1.RecordBackupRequest
+	4,  // 9: rowel.v1.ArchiveService.TakeOver:input_type -> rowel.v1.TakeOverArchiveRequest
+	0,  // 10: rowel.v1.BackupKeyService.List:input_type -> rowel.v1.ListBackupKeysRequest
+	2,  // 11: rowel.v1.BackupKeyService.Unwrap:input_type -> rowel.v1.UnwrapBackupKeyRequest
+	12, // 12: rowel.v1.SnapshotService.Save:output_type -> rowel.v1.SaveSnapshotResponse
+	15, // 13: rowel.v1.SnapshotService.Restore:output_type -> rowel.v1.RestoreSnapshotResponse
+	17, // 14: rowel.v1.BackupService.History:output_type -> rowel.v1.ImportBatch
+	9,  // 15: rowel.v1.BackupService.Preview:output_type -> rowel.v1.PreviewRestoreResponse
+	8,  // 16: rowel.v1.BackupStatusService.Record:output_type -> rowel.v1.RecordBackupResponse
+	5,  // 17: rowel.v1.ArchiveService.TakeOver:output_type -> rowel.v1.TakeOverArchiveResponse
+	1,  // 18: rowel.v1.BackupKeyService.List:output_type -> rowel.v1.ListBackupKeysResponse
+	3,  // 19: rowel.v1.BackupKeyService.Unwrap:output_type -> rowel.v1.UnwrapBackupKeyResponse
+	12, // [12:20] is the sub-list for method output_type
+	4,  // [4:12] is the sub-list for method input_type
 	4,  // [4:4] is the sub-list for extension type_name
 	4,  // [4:4] is the sub-list for extension extendee
 	0,  // [0:4] is the sub-list for field type_name
@@ -855,11 +1077,11 @@ func file_core_wire_snapshot_proto_init() {
 	}
 	file_core_wire_log_proto_init()
 	file_core_wire_history_proto_init()
-	file_core_wire_snapshot_proto_msgTypes[8].OneofWrappers = []any{
+	file_core_wire_snapshot_proto_msgTypes[12].OneofWrappers = []any{
 		(*SaveSnapshotResponse_Size)(nil),
 		(*SaveSnapshotResponse_Data)(nil),
 	}
-	file_core_wire_snapshot_proto_msgTypes[9].OneofWrappers = []any{
+	file_core_wire_snapshot_proto_msgTypes[13].OneofWrappers = []any{
 		(*RestoreSnapshotRequest_Header)(nil),
 		(*RestoreSnapshotRequest_Data)(nil),
 	}
@@ -869,9 +1091,9 @@ func file_core_wire_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_core_wire_snapshot_proto_rawDesc), len(file_core_wire_snapshot_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   16,
 			NumExtensions: 0,
-			NumServices:   4,
+			NumServices:   5,
 		},
 		GoTypes:           file_core_wire_snapshot_proto_goTypes,
 		DependencyIndexes: file_core_wire_snapshot_proto_depIdxs,

@@ -796,6 +796,22 @@ func callArchiveTakeOver(ctx context.Context, c *Client, request *wire.TakeOverA
 	return response, err
 }
 
+func callBackupKeyList(ctx context.Context, c *Client, request *wire.ListBackupKeysRequest) (response *wire.ListBackupKeysResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.BackupKeyServiceListProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.BackupKeyService().List(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
+func callBackupKeyUnwrap(ctx context.Context, c *Client, request *wire.UnwrapBackupKeyRequest) (response *wire.UnwrapBackupKeyResponse, err error) {
+	err = attemptCall(ctx, c, wireconnect.BackupKeyServiceUnwrapProcedure, func(ctx context.Context, e *endpoint) (err error) {
+		response, err = message(e.BackupKeyService().Unwrap(ctx, connect.NewRequest(request)))
+		return err
+	})
+	return response, err
+}
+
 func callStepList(ctx context.Context, c *Client, request *wire.ListStepsRequest) (response *wire.ListStepsResponse, err error) {
 	err = attemptCall(ctx, c, wireconnect.StepServiceListProcedure, func(ctx context.Context, e *endpoint) (err error) {
 		response, err = message(e.StepService().List(ctx, connect.NewRequest(request)))

@@ -112,7 +112,7 @@ func send(ctx context.Context, c *Client, p policy, do attemptFunc) error {
 		case undecided:
 			return c.finalError(err, false, true)
 		case connect.CodeOf(err) == connect.CodeUnimplemented: // that answer has only an HTTP status
-			return fmt.Errorf("not all controllers support this request yet (%w): upgrade all controllers, or check the address", rpc.FromStatus(err))
+			return fmt.Errorf("%w (%w): upgrade all controllers, or check the address", errUnsupported, rpc.FromStatus(err))
 		default:
 			return rpc.FromStatus(err)
 		}
@@ -206,3 +206,6 @@ func receive[Q, A any](
 	}
 	return stream.Err()
 }
+
+// errUnsupported is wrapped by the error for a call that the controller does not know.
+var errUnsupported = errors.New("not all controllers support this request yet")

@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 
 	"connectrpc.com/connect"
@@ -126,6 +127,21 @@ func (c *Client) RecordBackup(ctx context.Context, outcome core.RecordBackup) er
 		Lacks: wire.ValidText(outcome.Lacks), Unscheduled: outcome.Unscheduled,
 	}})
 	return err
+}
+
+// BackupKeys returns the public keys for which a backup is encrypted. A controller of 0.7.0 has none.
+func (c *Client) BackupKeys(ctx context.Context) (*wire.ListBackupKeysResponse, error) {
+	keys, err := callBackupKeyList(ctx, c, &wire.ListBackupKeysRequest{})
+	if errors.Is(err, errUnsupported) {
+		return &wire.ListBackupKeysResponse{}, nil
+	}
+	return keys, err
+}
+
+// UnwrapBackupKey returns the key of the encrypted file with this header, or nil if no reachable controller is a recipient.
+func (c *Client) UnwrapBackupKey(ctx context.Context, header []byte) ([]byte, error) {
+	answer, err := callBackupKeyUnwrap(ctx, c, &wire.UnwrapBackupKeyRequest{Header: header})
+	return answer.GetFileKey(), err
 }
 
 // TakeOverArchive has the PostgreSQL archive refuse the writes of all other clusters with this one's name, such as the one

@@ -31,6 +31,8 @@ const (
 	BackupStatusServiceName = "rowel.v1.BackupStatusService"
 	// ArchiveServiceName is the fully-qualified name of the ArchiveService service.
 	ArchiveServiceName = "rowel.v1.ArchiveService"
+	// BackupKeyServiceName is the fully-qualified name of the BackupKeyService service.
+	BackupKeyServiceName = "rowel.v1.BackupKeyService"
 )
 
 // These constants are the fully-qualified names of the RPCs defined in this package. They're
@@ -54,6 +56,10 @@ const (
 	BackupStatusServiceRecordProcedure = "/rowel.v1.BackupStatusService/Record"
 	// ArchiveServiceTakeOverProcedure is the fully-qualified name of the ArchiveService's TakeOver RPC.
 	ArchiveServiceTakeOverProcedure = "/rowel.v1.ArchiveService/TakeOver"
+	// BackupKeyServiceListProcedure is the fully-qualified name of the BackupKeyService's List RPC.
+	BackupKeyServiceListProcedure = "/rowel.v1.BackupKeyService/List"
+	// BackupKeyServiceUnwrapProcedure is the fully-qualified name of the BackupKeyService's Unwrap RPC.
+	BackupKeyServiceUnwrapProcedure = "/rowel.v1.BackupKeyService/Unwrap"
 )
 
 // SnapshotServiceClient is a client for the rowel.v1.SnapshotService service.
@@ -404,4 +410,104 @@ type UnimplementedArchiveServiceHandler struct{}
 
 func (UnimplementedArchiveServiceHandler) TakeOver(context.Context, *connect.Request[wire.TakeOverArchiveRequest]) (*connect.Response[wire.TakeOverArchiveResponse], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.ArchiveService.TakeOver is not implemented"))
+}
+
+// BackupKeyServiceClient is a client for the rowel.v1.BackupKeyService service.
+type BackupKeyServiceClient interface {
+	// List returns the public keys of this controller, and of the others that answer.
+	List(context.Context, *connect.Request[wire.ListBackupKeysRequest]) (*connect.Response[wire.ListBackupKeysResponse], error)
+	// Unwrap returns the key of one encrypted file in a backup, if a controller that answers is among its recipients.
+	Unwrap(context.Context, *connect.Request[wire.UnwrapBackupKeyRequest]) (*connect.Response[wire.UnwrapBackupKeyResponse], error)
+}
+
+// NewBackupKeyServiceClient constructs a client for the rowel.v1.BackupKeyService service. By
+// default, it uses the Connect protocol with the binary Protobuf Codec, asks for gzipped responses,
+// and sends uncompressed requests. To use the gRPC or gRPC-Web protocols, supply the
+// connect.WithGRPC() or connect.WithGRPCWeb() options.
+//
+// The URL supplied here should be the base URL for the Connect or gRPC server (for example,
+// http://api.acme.com or https://acme.com/grpc).
+func NewBackupKeyServiceClient(httpClient connect.HTTPClient, baseURL string, opts ...connect.ClientOption) BackupKeyServiceClient {
+	baseURL = strings.TrimRight(baseURL, "/")
+	backupKeyServiceMethods := wire.File_core_wire_snapshot_proto.Services().ByName("BackupKeyService").Methods()
+	return &backupKeyServiceClient{
+		list: connect.NewClient[wire.ListBackupKeysRequest, wire.ListBackupKeysResponse](
+			httpClient,
+			baseURL+BackupKeyServiceListProcedure,
+			connect.WithSchema(backupKeyServiceMethods.ByName("List")),
+			connect.WithClientOptions(opts...),
+		),
+		unwrap: connect.NewClient[wire.UnwrapBackupKeyRequest, wire.UnwrapBackupKeyResponse](
+			httpClient,
+			baseURL+BackupKeyServiceUnwrapProcedure,
+			connect.WithSchema(backupKeyServiceMethods.ByName("Unwrap")),
+			connect.WithClientOptions(opts...),
+		),
+	}
+}
+
+// backupKeyServiceClient implements BackupKeyServiceClient.
+type backupKeyServiceClient struct {
+	list   *connect.Client[wire.ListBackupKeysRequest, wire.ListBackupKeysResponse]
+	unwrap *connect.Client[wire.UnwrapBackupKeyRequest, wire.UnwrapBackupKeyResponse]
+}
+
+// List calls rowel.v1.BackupKeyService.List.
+func (c *backupKeyServiceClient) List(ctx context.Context, req *connect.Request[wire.ListBackupKeysRequest]) (*connect.Response[wire.ListBackupKeysResponse], error) {
+	return c.list.CallUnary(ctx, req)
+}
+
+// Unwrap calls rowel.v1.BackupKeyService.Unwrap.
+func (c *backupKeyServiceClient) Unwrap(ctx context.Context, req *connect.Request[wire.UnwrapBackupKeyRequest]) (*connect.Response[wire.UnwrapBackupKeyResponse], error) {
+	return c.unwrap.CallUnary(ctx, req)
+}
+
+// BackupKeyServiceHandler is an implementation of the rowel.v1.BackupKeyService service.
+type BackupKeyServiceHandler interface {
+	// List returns the public keys of this controller, and of the others that answer.
+	List(context.Context, *connect.Request[wire.ListBackupKeysRequest]) (*connect.Response[wire.ListBackupKeysResponse], error)
+	// Unwrap returns the key of one encrypted file in a backup, if a controller that answers is among its recipients.
+	Unwrap(context.Context, *connect.Request[wire.UnwrapBackupKeyRequest]) (*connect.Response[wire.UnwrapBackupKeyResponse], error)
+}
+
+// NewBackupKeyServiceHandler builds an HTTP handler from the service implementation. It returns the
+// path on which to mount the handler and the handler itself.
+//
+// By default, handlers support the Connect, gRPC, and gRPC-Web protocols with the binary Protobuf
+// and JSON codecs. They also support gzip compression.
+func NewBackupKeyServiceHandler(svc BackupKeyServiceHandler, opts ...connect.HandlerOption) (string, http.Handler) {
+	backupKeyServiceMethods := wire.File_core_wire_snapshot_proto.Services().ByName("BackupKeyService").Methods()
+	backupKeyServiceListHandler := connect.NewUnaryHandler(
+		BackupKeyServiceListProcedure,
+		svc.List,
+		connect.WithSchema(backupKeyServiceMethods.ByName("List")),
+		connect.WithHandlerOptions(opts...),
+	)
+	backupKeyServiceUnwrapHandler := connect.NewUnaryHandler(
+		BackupKeyServiceUnwrapProcedure,
+		svc.Unwrap,
+		connect.WithSchema(backupKeyServiceMethods.ByName("Unwrap")),
+		connect.WithHandlerOptions(opts...),
+	)
+	return "/rowel.v1.BackupKeyService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case BackupKeyServiceListProcedure:
+			backupKeyServiceListHandler.ServeHTTP(w, r)
+		case BackupKeyServiceUnwrapProcedure:
+			backupKeyServiceUnwrapHandler.ServeHTTP(w, r)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+}
+
+// UnimplementedBackupKeyServiceHandler returns CodeUnimplemented from all methods.
+type UnimplementedBackupKeyServiceHandler struct{}
+
+func (UnimplementedBackupKeyServiceHandler) List(context.Context, *connect.Request[wire.ListBackupKeysRequest]) (*connect.Response[wire.ListBackupKeysResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.BackupKeyService.List is not implemented"))
+}
+
+func (UnimplementedBackupKeyServiceHandler) Unwrap(context.Context, *connect.Request[wire.UnwrapBackupKeyRequest]) (*connect.Response[wire.UnwrapBackupKeyResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("rowel.v1.BackupKeyService.Unwrap is not implemented"))
 }

@@ -37,6 +37,7 @@ type Clients struct {
 	BackupService       func() wireconnect.BackupServiceClient
 	BackupStatusService func() wireconnect.BackupStatusServiceClient
 	ArchiveService      func() wireconnect.ArchiveServiceClient
+	BackupKeyService    func() wireconnect.BackupKeyServiceClient
 	StepService         func() wireconnect.StepServiceClient
 	LiveJobService      func() wireconnect.LiveJobServiceClient
 }
@@ -74,6 +75,7 @@ func newClients(e *endpoint) Clients {
 		BackupService:       lazily(wireconnect.NewBackupServiceClient, e, wireconnect.BackupServiceName),
 		BackupStatusService: lazily(wireconnect.NewBackupStatusServiceClient, e, wireconnect.BackupStatusServiceName),
 		ArchiveService:      lazily(wireconnect.NewArchiveServiceClient, e, wireconnect.ArchiveServiceName),
+		BackupKeyService:    lazily(wireconnect.NewBackupKeyServiceClient, e, wireconnect.BackupKeyServiceName),
 		StepService:         lazily(wireconnect.NewStepServiceClient, e, wireconnect.StepServiceName),
 		LiveJobService:      lazily(wireconnect.NewLiveJobServiceClient, e, wireconnect.LiveJobServiceName),
 	}

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/backupkey"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/hangup"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/reconfigure"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/sharedconf"
@@ -147,6 +148,9 @@ func openController(ctx context.Context, c *config.Config, version string, logge
 			replica, err = controller.New(ctx, c, version, logger)
 			return err
 		})
+		if err == nil {
+			replica.BackupKeys = backupkey.Open(c, logger.Named("backup"))
+		}
 		return replica, err
 	})
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/remote"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/view"
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/backupkey"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/discovery"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/hangup"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/native/runcmd"
@@ -171,6 +172,7 @@ func devCluster(c *cli.Context, loaded *config.Config, argv []string, console Co
 		return startError(err)
 	}
 	defer replica.Close()
+	replica.BackupKeys = backupkey.Open(loaded, logger.Named("backup"))
 	if err := linkCommands(loaded, replica.CommandsDir()); err != nil {
 		return err
 	}
