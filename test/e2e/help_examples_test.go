@@ -125,6 +125,7 @@ var exampleSteps = []exampleStep{
 	{command: "backup save", after: `rowel backup save saved; mv saved backup/rowel-2026-12-01.backup`},
 	{command: "backup inspect"},
 	{command: "backup restore"},
+	{command: "backup keygen", before: `rm -f recovery.pub`},
 	{ // this site has no database
 		command: "backup take-over-archive", replace: []string{"-archive", "-archive 2> refusal || grep accounting.postgres.dsn refusal"},
 	},

@@ -134,12 +134,14 @@ func TestRebuildCanBeRepeatedAfterAnyStep(t *testing.T) {
 		must(t, err)
 		host.install()
 
+		keyFile := filepath.Join(t.TempDir(), "recovery.key")
+		must(t, os.WriteFile(keyFile, []byte(lost.RecoveryKey), 0o600))
 		plan.Rebuild = &Rebuild{
 			Backup: sealed,
 			Key:    func() (string, error) { return lost.RecoveryKey, nil },
 			Restore: func(string) error {
 				return host.step("restore", func() error {
-					if r := host.rowel("backup", "restore", "--foreign", backup); r.code != 0 {
+					if r := host.rowel("backup", "restore", "--foreign", "--key-file", keyFile, backup); r.code != 0 {
 						return errors.New(r.String())
 					}
 					return nil

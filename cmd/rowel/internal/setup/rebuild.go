@@ -30,7 +30,7 @@ type Rebuild struct {
 
 // createRecoveryKey gives a controller that has none the public half of a key, and starts the first backup.
 func (m *Machine) createRecoveryKey(ctx context.Context) error {
-	path := filepath.Join(m.joinDir(), recovery.PublicKeyName)
+	path := cmp.Or(m.config.Backup.PublicKeyFile, filepath.Join(m.joinDir(), recovery.PublicKeyName))
 	if !exists(path) {
 		secret, public, err := recovery.NewKey()
 		if err == nil {

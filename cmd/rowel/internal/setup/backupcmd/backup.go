@@ -13,7 +13,7 @@ var extensions = map[string]string{"backup": ".backup", "snapshot": ".snap"}
 func Backup() *cli.Command {
 	backup := backupCommand("backup", "back up and restore the cluster with its job history",
 		`with the job history, its steps and its stored scripts`)
-	backup.Subcommands = append(backup.Subcommands, takeOverCommand())
+	backup.Subcommands = append(backup.Subcommands, keygenCommand(), takeOverCommand())
 	return backup
 }
 

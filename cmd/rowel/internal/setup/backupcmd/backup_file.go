@@ -4,7 +4,7 @@ import (
 	"archive/zip"
 	"bufio"
 	"bytes"
-	"cmp"
+	"compress/gzip"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -13,8 +13,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"time"
 
+	"filippo.io/age"
 	"google.golang.org/protobuf/encoding/protodelim"
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
@@ -27,65 +27,52 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// A backup is a zip archive with these files, and with recovery.EntryName if its machine has a recovery key.
+// A backup is a zip archive with a manifest, the state and the history, and with recovery.EntryName if root has saved it on a
+// controller. An encrypted snapshot is such an archive without the history.
 const (
 	manifestName = "backup.json"
 	stateName    = "state.snap"
 	historyName  = "history.pb" // length-delimited wire.ImportBatch messages
+
+	encryptedStateName   = stateName + ".age"
+	encryptedHistoryName = historyName + ".gz.age"
 )
 
-// backupFormat is raised for a change that an older reader must not ignore. Format 1 has no manifest.
-const backupFormat = 2
+// A format is added for a change that an older reader must not ignore. Format 1 has no manifest.
+const (
+	plainFormat     = 2 // of a cluster without a recovery key
+	encryptedFormat = 3
+)
 
 type manifest struct {
 	Format int      `json:"format"`
 	Lacks  []string `json:"lacks,omitempty"`
+
+	// Only encryptedFormat has these.
+	Summary *summary          `json:"summary,omitempty"`
+	SHA256  map[string]string `json:"sha256,omitempty"` // of each other entry
 }
 
 // backupContents describes a backup or a snapshot.
 type backupContents struct {
 	controller.SnapshotContents
-	history *int // records; nil in a snapshot
-	format  int  // of the backup; 0 in a snapshot
-	config  bool // it has the encrypted configuration
-	newer   bool // the state has a later feature level, so only its header and checksum are known
+	jobs    map[string]uint64 // by state
+	history *int              // records; nil in a snapshot
+	format  int               // of the backup; 0 in an unencrypted snapshot
+	config  bool              // it has the encrypted configuration
+	newer   bool              // the state has a later feature level, so only its header and checksum are known
 
 	lacks []string // see savedConfig
 }
 
-// backupWriter writes a backup from its start to its end, so that the destination can be a pipe.
-type backupWriter struct {
-	archive *zip.Writer
-	history io.Writer
-	records int
-}
+func (c *backupContents) isEncrypted() bool { return c.format == encryptedFormat }
 
-// beginBackup writes all but the history.
-func beginBackup(to io.Writer, at time.Time, snapshot []byte, config savedConfig) (*backupWriter, error) {
-	w := &backupWriter{archive: zip.NewWriter(to)}
-	described, err := json.Marshal(manifest{Format: backupFormat, Lacks: config.lacks})
-	store := func(name string, contents []byte) {
-		var entry io.Writer
-		if err == nil && contents != nil {
-			entry, err = w.archive.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Store, Modified: at})
-		}
-		if entry != nil {
-			_, err = entry.Write(contents)
-		}
-	}
-	store(manifestName, described)
-	store(stateName, snapshot)
-	store(recovery.EntryName, config.sealed)
-	if err == nil {
-		w.history, err = w.archive.CreateHeader(&zip.FileHeader{Name: historyName, Method: zip.Deflate, Modified: at})
-	}
-	return w, err
-}
-
-func (w *backupWriter) add(batch *wire.ImportBatch) error {
-	w.records += len(batch.GetOwn()) + len(batch.GetJobs())
-	_, err := protodelim.MarshalTo(w.history, batch)
-	return err
+// savedFile reads a backup or a snapshot of any format.
+type savedFile struct {
+	*os.File
+	archive  *zip.Reader // nil: the file is only a state
+	manifest manifest
+	keys     map[string]age.Identity // by entry; nil until unlock
 }
 
 // openInput opens a backup or a snapshot; "-" is standard input. A pipe is copied to a temporary file without a name.
@@ -134,8 +121,8 @@ func readManifest(archive *zip.Reader) (m manifest, _ error) {
 	if err != nil {
 		return manifest{}, fmt.Errorf("the backup's %s is corrupt: %w", manifestName, err)
 	}
-	if m.Format > backupFormat {
-		return manifest{}, fmt.Errorf("the backup has format %d, and this version reads up to %d: use the version that saved it", m.Format, backupFormat)
+	if m.Format > encryptedFormat {
+		return manifest{}, fmt.Errorf("the backup has format %d, and this version reads up to %d: use the version that saved it", m.Format, encryptedFormat)
 	}
 	return m, nil
 }
@@ -180,6 +167,12 @@ func (c *backupContents) inspectState(from io.Reader) error {
 	c.newer = err == nil && probe.Header.Level > wire.FeatureLevel
 	if !c.newer {
 		c.SnapshotContents, err = controller.InspectSnapshot(from)
+		c.jobs = map[string]uint64{}
+		for state := core.JobPending; state.Known(); state++ {
+			if n := c.Jobs.Of(state); n > 0 {
+				c.jobs[state.String()] = n
+			}
+		}
 		return err
 	}
 	c.SnapshotHeader = probe.Header
@@ -194,44 +187,77 @@ func (c *backupContents) inspectState(from io.Reader) error {
 	return nil
 }
 
-// inspectFile verifies all of a backup or a snapshot, and copies the snapshot to a writer.
-func inspectFile(file *os.File, snapshot io.Writer) (contents backupContents, err error) {
-	archive, err := openBackup(file)
-	var from io.Reader = file
-	if archive != nil {
-		var m manifest
-		if m, err = readManifest(archive); err == nil {
-			contents.format, contents.lacks = m.Format, m.Lacks
-			from, err = archive.Open(stateName)
-		}
+// inspectFile verifies all of a backup or a snapshot without a key. It copies an unencrypted state to a writer.
+func inspectFile(file *os.File, snapshot io.Writer) (backupContents, error) {
+	return (&savedFile{File: file}).inspect(snapshot)
+}
+
+// inspect verifies all of the file, and copies the state to a writer. Of an encrypted file that is not unlocked, it
+// verifies only the checksums and copies nothing.
+func (f *savedFile) inspect(snapshot io.Writer) (contents backupContents, err error) {
+	if f.archive, err = openBackup(f.File); f.archive != nil {
+		f.manifest, err = readManifest(f.archive)
 	}
 	if err != nil {
 		return contents, err
 	}
+	contents.format, contents.lacks = f.manifest.Format, f.manifest.Lacks
+	if contents.isEncrypted() && f.keys == nil {
+		err = f.verifyEncrypted(&contents)
+		return contents, err
+	}
+	from, err := f.openState()
+	if err != nil {
+		return contents, err
+	}
 	if snapshot != io.Discard {
-		from = inputfile.Limit(from, file.Name(), core.MaxSnapshotBytes)
+		from = inputfile.Limit(from, f.Name(), core.MaxSnapshotBytes)
 	}
 	err = contents.inspectState(io.TeeReader(from, snapshot)) // a wrong file is refused at its header
 	if err == nil {
 		_, err = io.Copy(snapshot, from)
 	}
-	if err != nil || archive == nil {
+	if err != nil || f.archive == nil {
 		return contents, err
 	}
-	if contents.config, err = checkConfig(archive); err != nil {
+	if contents.config, err = checkConfig(f.archive); err != nil {
 		return contents, err
+	}
+	if contents.isEncrypted() && f.keys[encryptedHistoryName] == nil { // it is a snapshot
+		return contents, nil
 	}
 	contents.history = new(0)
-	return contents, eachBatch(archive, func(batch *wire.ImportBatch) error {
+	return contents, f.eachBatch(func(batch *wire.ImportBatch) error {
 		*contents.history += len(batch.GetOwn()) + len(batch.GetJobs())
 		return nil
 	})
 }
 
+func (f *savedFile) openState() (io.Reader, error) {
+	switch {
+	case f.archive == nil:
+		return f.File, nil
+	case f.keys != nil:
+		return f.decrypt(encryptedStateName)
+	}
+	return f.archive.Open(stateName)
+}
+
+func (f *savedFile) openHistory() (io.Reader, error) {
+	if f.keys == nil {
+		return f.archive.Open(historyName)
+	}
+	compressed, err := f.decrypt(encryptedHistoryName)
+	if err != nil {
+		return nil, err
+	}
+	return gzip.NewReader(compressed)
+}
+
 // eachBatch reads the history of a backup.
-func eachBatch(archive *zip.Reader, do func(*wire.ImportBatch) error) error {
+func (f *savedFile) eachBatch(do func(*wire.ImportBatch) error) error {
 	const maxBatchBytes = 256 << 20
-	file, err := archive.Open(historyName)
+	file, err := f.openHistory()
 	if err != nil {
 		return err
 	}
@@ -253,12 +279,8 @@ func eachBatch(archive *zip.Reader, do func(*wire.ImportBatch) error) error {
 }
 
 // restoreHistory adds the records and steps of a backup that the cluster lacks, and returns their number.
-func restoreHistory(ctx context.Context, client *api.Client, file *os.File) (added int, err error) {
-	archive, err := openBackup(file)
-	if archive == nil {
-		return 0, cmp.Or(err, errors.New("the backup has changed"))
-	}
-	err = eachBatch(archive, func(batch *wire.ImportBatch) error {
+func restoreHistory(ctx context.Context, client *api.Client, file *savedFile) (added int, err error) {
+	err = file.eachBatch(func(batch *wire.ImportBatch) error {
 		stored, err := client.ImportHistory(ctx, batch)
 		added += stored
 		return err

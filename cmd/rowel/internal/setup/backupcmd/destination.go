@@ -30,6 +30,8 @@ type destination interface {
 
 func openDestination(ctx context.Context, c *cli.Context, path string) (destination, error) {
 	switch pipe := pipeOf(c, path, recovery.Dir); {
+	case c.IsSet("keep") && pipe != "":
+		return nil, errors.New("--keep cannot delete the backups that go to a pipe: omit one of them")
 	case pipe != "":
 		return &pipeDestination{ctx: ctx, command: pipe, name: filepath.Base(path), messages: c.App.ErrWriter}, nil
 	case path != "-":
@@ -39,6 +41,22 @@ func openDestination(ctx context.Context, c *cli.Context, path string) (destinat
 		return nil, errors.New("standard output is a terminal: redirect it, or give a file")
 	}
 	return &streamDestination{to: c.App.Writer}, nil
+}
+
+// makePrivate gives mode 0600 to a regular file to which standard output is redirected.
+func makePrivate(stdout io.Writer) error {
+	file, ok := stdout.(*os.File)
+	if !ok {
+		return nil
+	}
+	info, err := file.Stat()
+	if err != nil || !info.Mode().IsRegular() || info.Mode().Perm()&0o077 == 0 {
+		return err
+	}
+	if err := file.Chmod(0o600); err != nil {
+		return fmt.Errorf("other users can read the file of standard output (%w): redirect it to a file of your own", command.TrimPathError(err))
+	}
+	return nil
 }
 
 // pipeOf returns the command that gets a backup, or "". Only root's scheduled backups to a file take that of the configuration.
@@ -145,7 +163,7 @@ type pipeDestination struct {
 
 func (d *pipeDestination) begin() (_ io.Writer, err error) {
 	d.discard()
-	shell := exec.CommandContext(d.ctx, "/bin/sh", "-c", d.command, "sh", d.name)
+	shell := exec.CommandContext(d.ctx, "/bin/sh", "-c", "umask 077; "+d.command, "sh", d.name)
 	shell.Stdout, shell.Stderr = d.messages, d.messages
 	shell.SysProcAttr = &unix.SysProcAttr{Setpgid: true}
 	if d.input, err = shell.StdinPipe(); err == nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"strings"
 	"time"
@@ -25,16 +26,19 @@ func snapshotInspectCommand(name string) *cli.Command {
 		Usage:     "verify a saved file and summarize its contents",
 		ArgsUsage: "FILE",
 		Description: command.Manual(`Reads all of FILE and verifies its checksums, without contacting a controller; - is standard input.
-FILE can also be a state.bin in a controller's data_dir.`,
+An encrypted file needs no key for that. FILE can also be a state.bin in a controller's data_dir.`,
 			`rowel `+name+` inspect /backup/rowel-2026-12-01`+extensions[name],
-			"0 the file is intact", command.ExitUsage, exitBadFile),
-		Flags:  []cli.Flag{command.JSONFlag()},
+			"0 the file is intact", "1 the recovery key is wrong", command.ExitUsage, exitBadFile),
+		Flags:  []cli.Flag{keyFileFlag("also decrypt the file (default: verify it without a key)"), command.JSONFlag()},
 		Before: command.Args(1, 1),
 		Action: func(c *cli.Context) error { return snapshotInspect(c, name) },
 	}
 }
 
 func snapshotInspect(c *cli.Context, kind string) error {
+	if err := checkKeyFile(c); err != nil {
+		return err
+	}
 	path := c.Args().First()
 	file, err := openInput(path, c.App.Reader)
 	if err != nil {
@@ -45,7 +49,14 @@ func snapshotInspect(c *cli.Context, kind string) error {
 	if err != nil {
 		return core.Errorf(core.Invalid, "read the %s: %w", kind, err)
 	}
-	contents, damage := inspectFile(file, io.Discard)
+	saved := &savedFile{File: file}
+	contents, damage := saved.inspect(io.Discard)
+	if damage == nil && contents.isEncrypted() && c.IsSet("key-file") {
+		if err := saved.unlock(fromKeyFile(c)); err != nil {
+			return err
+		}
+		contents, damage = saved.inspect(io.Discard)
+	}
 	out := toSnapshotOutput(path, info.Size(), contents)
 	if damage != nil {
 		damage = core.Errorf(core.Invalid, "%s: %w", path, damage)
@@ -57,8 +68,8 @@ func snapshotInspect(c *cli.Context, kind string) error {
 	return errors.Join(damage, err)
 }
 
-// VerifyBackup reads all of a backup, and fails if this version cannot restore it.
-func VerifyBackup(path string) (recovery.Summary, error) {
+// VerifyBackup reads all of a backup, and fails if this version cannot restore it. It decrypts only if secret is not nil.
+func VerifyBackup(path string, secret func() (string, error)) (recovery.Summary, error) {
 	info, err := os.Stat(path)
 	if err == nil && !info.Mode().IsRegular() {
 		err = errors.New(path + " is no regular file")
@@ -71,7 +82,11 @@ func VerifyBackup(path string) (recovery.Summary, error) {
 		return recovery.Summary{}, core.Errorf(core.Invalid, "read the backup: %w", err)
 	}
 	defer file.Close()
-	contents, err := inspectRestorable(file, path, &bytes.Buffer{})
+	saved := &savedFile{File: file}
+	contents, err := inspectRestorable(saved, path, &bytes.Buffer{})
+	if err == nil && contents.isEncrypted() && secret != nil {
+		contents, err = decryptRestorable(saved, path, fromRecoveryKey(path, secret), &bytes.Buffer{})
+	}
 	if err != nil {
 		return recovery.Summary{}, err
 	}
@@ -100,8 +115,9 @@ type snapshotOutput struct {
 
 	History *int `json:"history,omitempty"` // number of records of finished jobs; only in a backup
 
-	BackupFormat int  `json:"backup_format,omitempty"` // version of the archive around the state; only in a backup
+	BackupFormat int  `json:"backup_format,omitempty"` // version of the archive around the state; not in an unencrypted snapshot
 	Config       bool `json:"config,omitempty"`        // the backup has the encrypted /etc/rowel
+	Encrypted    bool `json:"encrypted,omitempty"`     // the state and the history are encrypted
 
 	Lacks []string `json:"lacks,omitempty"` // the configured files that are not in the backup, each with its key or the cause
 
@@ -116,12 +132,9 @@ func toSnapshotOutput(path string, size int64, s backupContents) snapshotOutput 
 		SHA256:  view.OrNull(s.SHA256),
 		NextJob: uint64(s.NextJob), Jobs: map[string]uint64{}, Nodes: s.Nodes, Members: s.Members, Plugins: s.Plugins,
 		History: s.history, BackupFormat: s.format, Config: s.config, Newer: s.newer, Lacks: s.lacks,
+		Encrypted: s.isEncrypted(),
 	}
-	for state := core.JobPending; state.Known(); state++ {
-		if n := s.Jobs.Of(state); n > 0 {
-			out.Jobs[state.String()] = n
-		}
-	}
+	maps.Copy(out.Jobs, s.jobs)
 	return out
 }
 
@@ -162,6 +175,9 @@ func snapshotText(s snapshotOutput) string {
 	}
 	if s.History != nil {
 		fact("History", "%d records", *s.History)
+	}
+	if s.Encrypted {
+		fact("Encrypted", "for the recovery key and the controllers")
 	}
 	if s.Config {
 		fact("Config", "%s, encrypted for the recovery key", recovery.Dir)

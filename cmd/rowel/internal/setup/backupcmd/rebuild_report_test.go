@@ -132,12 +132,12 @@ func TestRebuildListsTheJobsOfANodeThatHasLostItsSpool(t *testing.T) {
 	lost.Rowel("submit", "--job-name=long", "--no-requeue", "--wrap=sleep 600")
 	lost.Await("the job", func() bool { return strings.Contains(lost.Rowel("squeue", "-h", "-o%t"), "R") })
 	prints(t, lost, ".*", "save", backup)
-	summary, err := VerifyBackup(backup)
+	summary, err := VerifyBackup(backup, nil)
 	if err != nil || !strings.Contains(summary.Text, "1 RUNNING") {
 		t.Errorf("%+v, %v", summary, err)
 	}
 	for _, bad := range []string{lost.Dir, backup + ".missing", lost.WriteFile("text", "no backup")} {
-		if _, err := VerifyBackup(bad); core.KindOf(err) != core.Invalid {
+		if _, err := VerifyBackup(bad, nil); core.KindOf(err) != core.Invalid {
 			t.Errorf("%s gives %v", bad, err)
 		}
 	}

@@ -3,7 +3,6 @@ package backupcmd
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 	api "github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/config"
 	"github.com/rowelhq/rowel/core/controller"
+	"github.com/rowelhq/rowel/core/wire"
 )
 
 func snapshotRestoreCommand(kind string) *cli.Command {
@@ -27,11 +27,12 @@ func snapshotRestoreCommand(kind string) *cli.Command {
 saved ones. Jobs that were pending then are pending again, even if they have run since. Jobs that ran then continue, or keep the
 result that they have had since. All other jobs are ended and recorded in the history. Usage, nodes, controllers and
 current tokens are kept; the file's tokens are dropped. The file is verified before anything changes; - is standard input.
+The cluster decrypts its own files. For any other encrypted file, the command asks for the recovery key.
 A file of another cluster needs --foreign, and brings its own usage. Its jobs then take the later results that PostgreSQL and
 the nodes have. Add --skip-jobs or --next-job to avoid reusing the job IDs that cluster assigned after the save. See docs/backup.md.`,
 			`rowel `+kind+` restore --dry-run /backup/rowel-2026-12-01`+extensions[kind]+`
 			rowel `+kind+` restore /backup/rowel-2026-12-01`+extensions[kind],
-			command.ExitDone, "1 refused: a file of another cluster, or permission denied", command.ExitUsage,
+			command.ExitDone, "1 refused: a file of another cluster, a wrong recovery key, or permission denied", command.ExitUsage,
 			exitBadFile, command.ExitUnavailable),
 		Flags: remote.Flags(
 			&cli.BoolFlag{Name: "foreign", Usage: "accept a file of another cluster, as needed after the loss of all controllers"},
@@ -41,6 +42,7 @@ the nodes have. Add --skip-jobs or --next-job to avoid reusing the job IDs that 
 			&cli.BoolFlag{Name: "no-history", Usage: "restore only the state from a backup, and leave the job history as it is"},
 			&cli.BoolFlag{Name: "only-history", Usage: "add only the job history of a backup, and leave the queue and all else as they are"},
 			&cli.BoolFlag{Name: "rerun", Usage: "with --foreign, take no later results: the saved jobs run again, and PostgreSQL is not read"},
+			keyFileFlag("decrypt with it (default: the controllers decrypt, or else the command asks)"),
 			command.JSONFlag(),
 		),
 		Before: command.Args(1, 1),
@@ -76,7 +78,7 @@ type snapshotRestoreOutput struct {
 type restorer struct {
 	*cli.Context
 	client   *api.Client
-	file     *os.File
+	file     *savedFile
 	snapshot []byte
 	contents backupContents
 	options  api.RestoreOptions
@@ -92,6 +94,9 @@ func runRestore(c *cli.Context, kind string) error {
 			return command.UsageErrorf("%s: --only-history conflicts with --%s", command.Name(c), other)
 		}
 	}
+	if err := checkKeyFile(c); err != nil {
+		return err
+	}
 	path := c.Args().First()
 	file, err := openInput(path, c.App.Reader)
 	if err != nil {
@@ -99,17 +104,27 @@ func runRestore(c *cli.Context, kind string) error {
 	}
 	defer file.Close()
 	var snapshot bytes.Buffer
-	contents, err := inspectRestorable(file, path, &snapshot)
+	saved := &savedFile{File: file}
+	contents, err := inspectRestorable(saved, path, &snapshot)
 	if err != nil {
 		return err
 	}
-	r := &restorer{Context: c, file: file, snapshot: snapshot.Bytes(), contents: contents, out: snapshotRestoreOutput{File: path}}
-	r.options = api.RestoreOptions{Foreign: c.Bool("foreign"), NextJob: core.JobID(c.Uint64("next-job")), Rerun: c.Bool("rerun")}
-	if skip := c.Uint64("skip-jobs"); skip > 0 {
-		r.options.NextJob = max(r.options.NextJob, contents.NextJob+core.JobID(min(skip, core.MaxNextJob)))
-	}
 	return remote.Do(c, func(client *api.Client) error {
-		r.client = client
+		if contents.isEncrypted() {
+			keys := fromCluster(c, client)
+			if c.IsSet("key-file") {
+				keys = fromKeyFile(c)
+			}
+			if contents, err = decryptRestorable(saved, path, keys, &snapshot); err != nil {
+				return err
+			}
+		}
+		r := &restorer{Context: c, client: client, file: saved, snapshot: snapshot.Bytes(), contents: contents}
+		r.out.File = path
+		r.options = api.RestoreOptions{Foreign: c.Bool("foreign"), NextJob: core.JobID(c.Uint64("next-job")), Rerun: c.Bool("rerun")}
+		if skip := c.Uint64("skip-jobs"); skip > 0 {
+			r.options.NextJob = max(r.options.NextJob, contents.NextJob+core.JobID(min(skip, core.MaxNextJob)))
+		}
 		if c.Bool("only-history") {
 			return r.restoreOnlyHistory()
 		}
@@ -117,17 +132,25 @@ func runRestore(c *cli.Context, kind string) error {
 	})
 }
 
-// inspectRestorable is inspectFile for a file that this version must be able to restore.
-func inspectRestorable(file *os.File, path string, snapshot *bytes.Buffer) (backupContents, error) {
-	contents, err := inspectFile(file, snapshot)
+// inspectRestorable is savedFile.inspect for a file that this version must be able to restore.
+func inspectRestorable(file *savedFile, path string, snapshot *bytes.Buffer) (backupContents, error) {
+	contents, err := file.inspect(snapshot)
 	if err != nil {
 		return contents, core.Errorf(core.Invalid, "%s: %w; nothing was changed", path, err)
 	}
-	if contents.newer {
+	if contents.Level > wire.FeatureLevel {
 		return contents, core.Errorf(core.Invalid, "%s is newer than this command: restore it with version %s or later; nothing was changed",
 			path, contents.Version)
 	}
 	return contents, nil
+}
+
+// decryptRestorable follows inspectRestorable for an encrypted file.
+func decryptRestorable(file *savedFile, path string, keys keySource, snapshot *bytes.Buffer) (backupContents, error) {
+	if err := file.unlock(keys); err != nil {
+		return backupContents{}, err
+	}
+	return inspectRestorable(file, path, snapshot)
 }
 
 func (r *restorer) restoreOnlyHistory() (err error) {

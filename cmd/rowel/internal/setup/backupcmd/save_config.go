@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/backupkey"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/sharedconf"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/setup/recovery"
 	"github.com/rowelhq/rowel/core"
@@ -45,8 +46,9 @@ func readConfig(dir, cluster string, shared core.SharedSettings, unreadable erro
 	} else if own.JoinDir == "" {
 		own.JoinDir = filepath.Join(dir, "join")
 	}
-	key := filepath.Join(own.JoinDir, recovery.PublicKeyName)
-	hasKey := own.JoinDir != "" && exists(key)
+	key := backupkey.PublicKeyFile(own, own.JoinDir)
+	lacksCAKey := own.Backup.PublicKeyFile != "" && own.TLS.CAKey == "" // "rowel init" cannot rebuild such a cluster
+	hasKey := key != "" && !lacksCAKey && exists(key)
 	var why string
 	switch {
 	case !hasKey && own.TLS.CAKey == "" && shared.Version == 0: // "rowel init" has not set it up

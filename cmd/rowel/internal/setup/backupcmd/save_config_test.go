@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -41,15 +40,15 @@ func TestBackupKeepsTheListOfWhatItLacks(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	saved := savedConfig{sealed: []byte("sealed"), lacks: []string{"/srv/ca.key (tls.ca_key)"}}
-	w, err := beginBackup(file, time.Now(), unreadableSnapshot(wire.FeatureLevel+1), saved)
-	if err := errors.Join(err, w.archive.Close()); err != nil {
+	saved := &backupContents{lacks: []string{"/srv/ca.key (tls.ca_key)"}}
+	w, err := beginBackup(file, saved, nil, unreadableSnapshot(wire.FeatureLevel+1), []byte("sealed"))
+	if err := errors.Join(err, w.beginHistory(), w.finish()); err != nil {
 		t.Fatal(err)
 	}
 	contents, err := inspectFile(file, io.Discard)
 	text := snapshotText(toSnapshotOutput("backup", 1, contents))
 	for _, want := range []string{"format 2\n", "Config    /etc/rowel", "Lacks     /srv/ca.key (tls.ca_key)\n"} {
-		if err != nil || !strings.Contains(text, want) || contents.format != backupFormat {
+		if err != nil || !strings.Contains(text, want) || contents.format != plainFormat {
 			t.Errorf("got %q, want %q: %v", text, want, err)
 		}
 	}

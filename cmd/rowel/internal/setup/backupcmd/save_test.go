@@ -51,6 +51,7 @@ func serveSnapshot(t *testing.T, snapshot []byte) string {
 	}
 	routes := http.NewServeMux()
 	routes.Handle(wireconnect.SnapshotServiceSaveProcedure, connect.NewServerStreamHandler("", save))
+	routes.Handle(wireconnect.BackupKeyServiceListProcedure, http.NotFoundHandler()) // as in 0.7.0
 	routes.Handle("/", connect.NewServerStreamHandler("", empty))
 	listener, err := net.Listen("unix", filepath.Join(t.TempDir(), "s"))
 	if err != nil {

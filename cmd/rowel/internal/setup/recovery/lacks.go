@@ -98,7 +98,10 @@ func namedFiles(dir string, files []File) (named []namedFile) {
 	if c.Accounting.Postgres.DSN != "" {
 		want("accounting.postgres.dsn", filepath.Join(c.DataDir, ".pgpass")) // the home of the controller's user
 	}
-	want("join_dir", filepath.Join(cmp.Or(c.JoinDir, filepath.Join(dir, "join")), PublicKeyName))
+	if c.Backup.PublicKeyFile == "" {
+		want("join_dir", filepath.Join(cmp.Or(c.JoinDir, filepath.Join(dir, "join")), PublicKeyName))
+	}
+	want("backup.public_key_file", c.Backup.PublicKeyFile)
 	for _, command := range c.Commands {
 		named = append(named, filesOfCommand("command."+command.Name, command.Argv)...)
 	}

@@ -19,8 +19,8 @@ import (
 	"filippo.io/age"
 	"golang.org/x/sys/unix"
 
+	"github.com/rowelhq/rowel/cmd/rowel/internal/daemon/backupkey"
 	"github.com/rowelhq/rowel/core"
-	"github.com/rowelhq/rowel/core/inputfile"
 )
 
 const (
@@ -29,7 +29,7 @@ const (
 	// ConfigName is the configuration file in it.
 	ConfigName = "config.hcl"
 	// PublicKeyName is the file in the controllers' join_dir that has the public half of the key.
-	PublicKeyName = "recovery.pub"
+	PublicKeyName = backupkey.PublicKeyName
 	// EntryName is the file in a backup.
 	EntryName = "config.tar.age"
 	// SettingsName is the file in a backup's configuration that has the shared settings. A rebuild publishes and removes it.
@@ -41,14 +41,7 @@ const (
 )
 
 // NewKey returns both halves of a new recovery key.
-func NewKey() (secret, public string, _ error) {
-	//lint:ignore SA1019 release 0.6.0 opens backups only with this kind of key
-	identity, err := age.GenerateX25519Identity()
-	if err != nil {
-		return "", "", err
-	}
-	return identity.String(), identity.Recipient().String(), nil
-}
+func NewKey() (secret, public string, _ error) { return backupkey.New() }
 
 // File is a file or a directory.
 type File struct {
@@ -61,14 +54,13 @@ type File struct {
 
 // Seal returns files and directories in one encrypted archive.
 func Seal(files []File, publicKeyFile string) ([]byte, error) {
-	text, err := inputfile.ReadSmallText(publicKeyFile)
+	keys, err := backupkey.ReadPublicKeys(publicKeyFile)
 	if err != nil {
 		return nil, err
 	}
-	//lint:ignore SA1019 the recovery keys of existing clusters are X25519 keys
-	recipients, err := age.ParseRecipients(bytes.NewReader(text))
+	recipients, err := backupkey.Recipients(keys)
 	if err != nil {
-		return nil, core.Errorf(core.Invalid, `%s has no public key: %w; delete it, and repeat "rowel init"`, publicKeyFile, err)
+		return nil, err
 	}
 	var sealed bytes.Buffer
 	encrypted, err := age.Encrypt(&sealed, recipients...)
@@ -111,13 +103,42 @@ func writeFiles(archive *tar.Writer, files []File, kind byte) error {
 	return archive.Close()
 }
 
-// parseIdentities reads an identity file of age. It allows the spaces that copying adds around a line.
-func parseIdentities(text string) ([]age.Identity, error) {
+// readIdentities asks for an identity file of age. It allows the spaces that copying adds around a line.
+func readIdentities(secret func() (string, error)) ([]age.Identity, error) {
+	text, err := secret()
+	if err != nil {
+		return nil, err
+	}
 	var trimmed strings.Builder
 	for line := range strings.Lines(text) {
 		fmt.Fprintln(&trimmed, strings.TrimSpace(line))
 	}
-	return age.ParseIdentities(strings.NewReader(trimmed.String()))
+	identities, err := age.ParseIdentities(strings.NewReader(trimmed.String()))
+	if err != nil {
+		return nil, core.Errorf(core.Invalid,
+			`invalid recovery key: give the line AGE-SECRET-KEY-… that "rowel init" or "rowel backup keygen" printed`)
+	}
+	return identities, nil
+}
+
+func wrongKey(backup string) error {
+	return core.Errorf(core.Denied, "wrong recovery key: %s was saved for another one", backup)
+}
+
+// Unwrap returns the key of a backup's encrypted entry, given its header.
+func Unwrap(backup string, header []byte, secret func() (string, error)) ([]byte, error) {
+	identities, err := readIdentities(secret)
+	if err != nil {
+		return nil, err
+	}
+	fileKey, err := age.DecryptHeader(header, identities...)
+	if errors.As(err, new(*age.NoIdentityMatchError)) {
+		return nil, wrongKey(backup)
+	}
+	if err != nil {
+		return nil, core.Errorf(core.Invalid, "%s is corrupt: %w", backup, err)
+	}
+	return fileKey, nil
 }
 
 // Unseal returns the directories in a backup, parents first, and then its files. One of 0.6.0 has only files.
@@ -135,17 +156,13 @@ func Unseal(backup string, secret func() (string, error)) ([]File, error) {
 	if fips140.Enforced() {
 		return nil, core.Errorf(core.Conflict, "GODEBUG=fips140=only forbids the cipher of the configuration in %s: see docs/backup.md", backup)
 	}
-	text, err := secret()
+	identities, err := readIdentities(secret)
 	if err != nil {
 		return nil, err
 	}
-	identities, err := parseIdentities(text)
-	if err != nil {
-		return nil, core.Errorf(core.Invalid, `invalid recovery key: give the line AGE-SECRET-KEY-… that "rowel init" printed`)
-	}
 	plain, err := age.Decrypt(sealed, identities...)
 	if errors.As(err, new(*age.NoIdentityMatchError)) {
-		return nil, core.Errorf(core.Denied, "wrong recovery key: %s was saved for another one", backup)
+		return nil, wrongKey(backup)
 	}
 	var files, directories []File
 	if err == nil {

@@ -3,6 +3,7 @@ package setupcmd
 import (
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -23,7 +24,7 @@ type initOutput struct {
 	Joins   []setup.Invitation `json:"joins"`   // the commands for the other machines
 	Checks  bool               `json:"checks"`  // this run has activated the standard health checks and reruns
 
-	RecoveryKey string `json:"recovery_key,omitempty"` // the secret that decrypts the configuration in backups; only when it is created
+	RecoveryKey string `json:"recovery_key,omitempty"` // the secret that decrypts backups; only when it is created
 
 	Lacks []string `json:"lacks,omitempty"` // only with --dry-run: the configured files that are not in the backup
 }
@@ -105,7 +106,11 @@ func runInit(c *cli.Context, verify BackupVerifier) (err error) {
 	}
 	m := machineOf(c)
 	if plan.Rebuild != nil {
-		summary, err := verify(plan.Rebuild.Backup)
+		var secret func() (string, error) // a rebuild decrypts the state when it restores it
+		if c.Bool("dry-run") {
+			secret = plan.Rebuild.Key
+		}
+		summary, err := verify(plan.Rebuild.Backup, secret)
 		if err != nil {
 			return err
 		}
@@ -165,13 +170,23 @@ const skippedJobs = "100000"
 
 func rebuildOf(c *cli.Context) *setup.Rebuild {
 	backup := c.String("restore")
+	var secret string // once it has been read
 	return &setup.Rebuild{
 		Backup: backup,
-		Key:    func() (string, error) { return authcmd.ReadSecretFile(c, "Recovery key") },
+		Key: func() (_ string, err error) {
+			if secret == "" {
+				secret, err = authcmd.ReadSecretFile(c, "Recovery key")
+			}
+			return secret, err
+		},
 		Restore: func(address string) error {
 			defer func(stdout io.Writer) { c.App.Writer = stdout }(c.App.Writer)
 			if c.Bool("json") {
 				c.App.Writer = c.App.ErrWriter
+			}
+			if secret != "" { // the restore asks for it too
+				defer func(stdin io.Reader) { c.App.Reader = stdin }(c.App.Reader)
+				c.App.Reader = strings.NewReader(secret)
 			}
 			return command.Execute(c.App, []string{
 				"backup", "restore", "--foreign", "--skip-jobs", skippedJobs, fmt.Sprint("--rerun=", c.Bool("rerun")),

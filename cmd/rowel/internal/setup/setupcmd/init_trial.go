@@ -15,7 +15,8 @@ import (
 )
 
 // BackupVerifier reads all of a backup, and returns what it has. It fails if this version cannot restore it.
-type BackupVerifier func(path string) (recovery.Summary, error)
+// It decrypts only if secret is not nil.
+type BackupVerifier func(path string, secret func() (string, error)) (recovery.Summary, error)
 
 // tryRebuild is "rowel init --restore --dry-run". It reads only the backup and the key.
 func tryRebuild(c *cli.Context, rebuild *setup.Rebuild, summary recovery.Summary) error {

@@ -80,7 +80,7 @@ func TestDryRunTriesTheBackupAndTheKey(t *testing.T) {
 		if test.key != "" {
 			key = test.key
 		}
-		verify := func(string) (recovery.Summary, error) {
+		verify := func(string, func() (string, error)) (recovery.Summary, error) {
 			return recovery.Summary{Text: "summary\n", Lacks: []string{"/opt/mail"}}, test.verdict
 		}
 		var out strings.Builder
