@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -100,6 +101,9 @@ func TestPodsAskForNoMoreThanTheyNeed(t *testing.T) {
 		for _, set := range of[*appsv1.StatefulSet](objects) {
 			pods[overlay+"/"+set.Name] = set.Spec.Template.Spec
 		}
+		for _, schedule := range of[*batchv1.CronJob](objects) {
+			pods[overlay+"/"+schedule.Name] = schedule.Spec.JobTemplate.Spec.Template.Spec
+		}
 		for _, deployment := range of[*appsv1.Deployment](objects) {
 			pods[overlay+"/"+deployment.Name] = deployment.Spec.Template.Spec
 		}
@@ -108,7 +112,7 @@ func TestPodsAskForNoMoreThanTheyNeed(t *testing.T) {
 		if c := pod.SecurityContext; c == nil || !*c.RunAsNonRoot || c.SeccompProfile.Type != corev1.SeccompProfileTypeRuntimeDefault {
 			t.Errorf("%s: pods run as root or without the default seccomp profile", name)
 		}
-		for _, container := range pod.Containers {
+		for _, container := range slices.Concat(pod.InitContainers, pod.Containers) {
 			c := container.SecurityContext
 			if *c.AllowPrivilegeEscalation || !*c.ReadOnlyRootFilesystem || len(c.Capabilities.Drop) != 1 || c.Capabilities.Drop[0] != "ALL" {
 				t.Errorf("%s: container %s may do more than it needs", name, container.Name)

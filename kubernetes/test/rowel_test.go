@@ -25,6 +25,8 @@ func TestThreeControllersInPods(t *testing.T) {
 
 	overview := c.addWeb() // before the faults, because a client does not repeat "token create" after an election
 
+	t.Run("the CronJob saves a backup that each controller can restore", func(t *testing.T) { saveBackup(t, c) })
+	t.Run("a removed controller joins again on its old volume", func(t *testing.T) { returnAfterRemoval(t, c) })
 	t.Run("a leader that is killed leaves others ready", func(t *testing.T) { killLeader(t, c) })
 	t.Run("a controller whose disk is wiped under it ends, and joins again as a new one", func(t *testing.T) { wipeDisk(t, c) })
 	t.Run("agents start a step while no controller is reachable", func(t *testing.T) { runStepWithoutControllers(t, c) })

@@ -10,6 +10,9 @@ raft {
     "rowel-1.rowel.${env.POD_NAMESPACE}.svc:6821",
     "rowel-2.rowel.${env.POD_NAMESPACE}.svc:6821",
   ]
+
+  # A pod that returns after a scale-down finds its old volume.
+  on_removed = "rejoin"
 }
 
 tls {
@@ -17,6 +20,11 @@ tls {
   cert   = "/etc/rowel-tls/${env.POD_NAME}.pem"
   key    = "/etc/rowel-tls/${env.POD_NAME}.key"
   ca_key = env.CA_KEY_FILE
+}
+
+# Backups are encrypted once the Secret rowel-tls has this file.
+backup {
+  public_key_file = "/etc/rowel-tls/recovery.pub"
 }
 
 metrics {

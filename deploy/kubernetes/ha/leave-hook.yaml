@@ -3,9 +3,9 @@ kind: StatefulSet
 metadata:
   name: rowel
 spec:
-  # A removed controller can rejoin only as a new server, with an empty volume.
+  # Kubernetes cannot tell whether a pod's volume is the last copy, as it is at zero replicas.
   persistentVolumeClaimRetentionPolicy:
-    whenScaled: Delete
+    whenScaled: Retain
     whenDeleted: Retain
   template:
     spec:

@@ -13,6 +13,11 @@ tls {
   ca_key = env.CA_KEY_FILE
 }
 
+# Backups are encrypted once the Secret rowel-tls has this file.
+backup {
+  public_key_file = "/etc/rowel-tls/recovery.pub"
+}
+
 metrics {
   listen = env.METRICS_LISTEN
 }

@@ -4,6 +4,7 @@ kind: Kustomization
 namespace: rowel
 resources:
   - ../base
+  - ../backup
 secretGenerator:
   - name: rowel-config
     files:

@@ -63,6 +63,21 @@ func TestEvictionOfUnreadyControllers(t *testing.T) {
 	}
 }
 
+func TestScalingToZeroKeepsTheClaims(t *testing.T) {
+	t.Parallel()
+	s := newControllerScene(t)
+	s.deploy(overlays + "ha")
+	s.kubectl("scale", "statefulset", "rowel", "--replicas", "0")
+	s.kubectl("wait", "--for=jsonpath={.status.replicas}=0", "statefulset/rowel", "--timeout", waitLimit.String())
+	for i := range 3 {
+		var claim corev1.PersistentVolumeClaim
+		s.check(s.get(fmt.Sprint("data-rowel-", i), &claim))
+		if claim.DeletionTimestamp != nil || len(claim.OwnerReferences) > 0 {
+			t.Errorf("the claim %s is deleted with %v", claim.Name, claim.OwnerReferences)
+		}
+	}
+}
+
 func TestUpgradeFromTheFirstRelease(t *testing.T) {
 	t.Parallel()
 	s := newControllerScene(t)

@@ -205,5 +205,7 @@ func (c *cluster) expectEnd(job, state string) {
 func scaleDown(c *cluster) {
 	c.kubectl("scale", "statefulset", "rowel", "--replicas", "1")
 	c.untilHealthy("rowel-0")
-	c.until("the other claims are deleted", func() bool { return c.get("pvc data-rowel-1 data-rowel-2", "{.items[*].metadata.name}") == "" })
+	if got := c.get("pvc data-rowel-1 data-rowel-2", "{.items[*].status.phase}"); got != "Bound Bound" {
+		c.t.Errorf("the claims of the removed controllers are %q", got)
+	}
 }
