@@ -32,7 +32,7 @@ import (
 // and its repetition deletes nothing else.
 var noWrites = regexp.MustCompile(`HistoryPurgeService/|QueueImportService/(Lock|Test)$|/(List\w*|Get\w*|Wait|History|Ended|Report\w*|Explain|Expected|LastChange|Priorities|Logs|Status|Events|` +
 	`Limits|Shares|Topology|Show|Fetch|Save|Preview|Record|Attend|Open|Connect|FollowSteps|PostSteps|Renew|Sync|RecordEvents|ApplySlurmConf)$|` +
-	`HistoryService/|SettingsService/Try(Here)?$`)
+	`HistoryService/|BackupKeyService/|SettingsService/Try(Here)?$`)
 
 // What populate creates.
 const (
