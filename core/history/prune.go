@@ -174,7 +174,8 @@ func dropOldest(tx *bolt.Tx, keep Retention, kept Mark, before time.Time) (dropp
 			return dropped, nil
 		}
 		steps, err := dropSteps(tx, record, maxPrune-dropped)
-		if dropped += steps; err != nil || dropped == maxPrune {
+		dropped += steps
+		if err != nil || dropped == maxPrune {
 			return dropped, err // the job stays until its last step is gone
 		}
 		if job != nil && !job.QueuedAgain() {
