@@ -115,7 +115,7 @@ func (h *History) makeRoom(tx *bolt.Tx, b *batch) (taken []int, err error) {
 	for i, job := range b.jobs {
 		key := storedKey(job)
 		at, digest, found := locate(tx, key)
-		if keys[string(key)] || found && digest == job.GetDigest() || isOwn(tx, summarized, job.GetId(), job.GetSubmittedUnixNano()) {
+		if keys[string(key)] || (found && digest == job.GetDigest()) || isOwn(tx, summarized, job.GetId(), job.GetSubmittedUnixNano()) {
 			continue
 		}
 		if found {

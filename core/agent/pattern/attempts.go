@@ -55,5 +55,6 @@ func NamesOneJob(pattern string, job *core.Job) bool {
 		has[letter] = true
 		return "", true
 	})
-	return has['j'] || has['J'] || (has['A'] && (job.ArrayID == 0 || has['a']))
+	namesElement := has['A'] && (job.ArrayID == 0 || has['a'])
+	return has['j'] || has['J'] || namesElement
 }

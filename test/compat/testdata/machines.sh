@@ -37,7 +37,7 @@ join_all() {
 add_machine() {
 	mkdir -p "$1"/{etc/rowel,var/{lib/rowel,tmp}}
 	chown 990:990 "$1/var/lib/rowel"
-	cp "$PACKAGED_CONFIG" "$1/etc/rowel/config.hcl"
+	sed 's/^agent {$/&\n  control_groups = "auto"/' "$PACKAGED_CONFIG" >"$1/etc/rowel/config.hcl"
 	printf 'root:x:0:0::/:/bin/sh\nrowel:x:990:990::/:/bin/sh\n' >"$1/etc/passwd"
 	printf 'root:x:0:\nrowel:x:990:\n' >"$1/etc/group"
 	printf '127.0.0.1 localhost\n10.0.0.1 ctl-1\n10.0.0.2 ctl-2\n10.0.0.3 n1\n' >"$1/etc/hosts"

@@ -68,5 +68,5 @@ start_agent() { # NODE [BLOCK], from the imported files
 	for file in rowel-import/agent-*.hcl; do
 		scontrol show hostnames "$(head -n 1 "$file" | grep -oE 'n[0-9[][]0-9,n-]*')" | grep -qx "$1" && break
 	done
-	daemon "$1" agent < <(sed -n '/^agent {/,/^}/{s/^agent {/&\ncontrol_groups = "off"/;/spool_dir/d;p}' "$file" && echo "${2-}")
+	daemon "$1" agent < <(sed -n '/^agent {/,/^}/{/control_groups/d;s/^agent {/&\ncontrol_groups = "off"/;/spool_dir/d;p}' "$file" && echo "${2-}")
 }

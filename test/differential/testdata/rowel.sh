@@ -30,7 +30,7 @@ for ((n = 0; n < nodes; n++)); do
 	file=$(for file in rowel-import/agent-*.hcl; do
 		scontrol show hostnames "$(head -n 1 "$file" | grep -oE 'n[0-9[][]0-9,n-]*')" | grep -qx n$n && echo "$file"
 	done; true)
-	daemon n$n agent < <(sed -n '/^agent {/,/^}/{s/^agent {/&\ncontrol_groups = "off"/;/spool_dir/d;p}; /^command /,/^}/p' "$file")
+	daemon n$n agent < <(sed -n '/^agent {/,/^}/{/control_groups/d;s/^agent {/&\ncontrol_groups = "off"/;/spool_dir/d;p}; /^command /,/^}/p' "$file")
 done
 eventually idle
 "$PLAYER"

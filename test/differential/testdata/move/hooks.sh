@@ -37,7 +37,7 @@ block() { sed -n "/^$1 /,/^}/p" "rowel-import/$2"; }
 daemon ctl controller < <(for name in api mail command; do block $name controller.hcl; done | sed 's/":/"127.0.0.1:/')
 eventually rowel apply --yes rowel-import/spec.hcl >apply.log
 for node in n0 n1; do
-	daemon $node agent < <(block agent agent-n0.hcl | sed 's/spool_dir.*/control_groups = "off"/' && block hooks agent-n0.hcl)
+	daemon $node agent < <(block agent agent-n0.hcl | sed '/control_groups/d; s/spool_dir.*/control_groups = "off"/' && block hooks agent-n0.hcl)
 done
 eventually prints 2 sinfo -h -p main -t idle -o %D
 eventually prints 2 slurm sinfo -h -p main -t idle -o %D

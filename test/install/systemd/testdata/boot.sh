@@ -22,6 +22,21 @@ mkdir dev/pts
 mount -t devpts -o newinstance,ptmxmode=666,mode=620,gid=5 devpts dev/pts
 ln -s pts/ptmx dev/ptmx
 
+# The host may keep the memory controller to itself. The agent then takes jobs only if its configuration allows that.
+if ! grep -qw memory sys/fs/cgroup/cgroup.controllers; then
+	mkdir -p etc/systemd/system-generators
+	cat >etc/systemd/system-generators/without-memory <<-'END'
+		#!/bin/sh
+		mkdir -p "$1/rowel-agent.service.d"
+		printf '[Service]\nExecStartPre=-/etc/allow-unlimited-memory\n' >"$1/rowel-agent.service.d/without-memory.conf"
+	END
+	cat >etc/allow-unlimited-memory <<-'END'
+		#!/bin/sh
+		grep -q control_groups /etc/rowel/config.hcl || sed -i 's/^agent {$/&\n  control_groups = "auto"/' /etc/rowel/config.hcl
+	END
+	chmod 755 etc/systemd/system-generators/without-memory etc/allow-unlimited-memory
+fi
+
 echo "$1" >etc/hostname
 pivot_root . mnt
 umount --lazy /mnt
