@@ -1,6 +1,8 @@
 package e2e
 
 import (
+	"archive/zip"
+	"bytes"
 	"fmt"
 	"os"
 	"os/user"
@@ -104,7 +106,19 @@ func TestOldBackupRestoresIntoTheSameClusterAndANewOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, at := range []int{len(whole) / 2, len(whole) - 300, len(whole) - 1} {
+	archive, err := zip.NewReader(bytes.NewReader(whole), int64(len(whole)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	positions := []int{len(whole) - 1}
+	for _, entry := range archive.File {
+		offset, err := entry.DataOffset()
+		if err != nil {
+			t.Fatal(err)
+		}
+		positions = append(positions, int(offset)+int(entry.CompressedSize64)/2)
+	}
+	for _, at := range positions {
 		damaged := slices.Clone(whole)
 		damaged[at] ^= 1
 		file := writeFile(t, c.dir, "damaged.backup", string(damaged), 0o600)
