@@ -128,7 +128,7 @@ func TestFullHistoryGivesUpTheOldestScriptsFirst(t *testing.T) {
 	c.apply(core.ReplaceSpec{By: "root", Spec: core.ClusterSpec{Jobs: core.JobRules{StoreScripts: true}}})
 	var jobs []*core.Job
 	for i := range byte(4) {
-		jobs = append(jobs, c.cancel(c.submitScript(append(randomScript(1<<20), i))))
+		jobs = append(jobs, c.cancel(c.submitScript(append(randomScript(1<<20), 'a'+i))))
 	}
 	followTo(t, h, c)
 	want := query(t, h, history.Filter{})
