@@ -45,6 +45,8 @@ var intendedLines = anyPattern(
 	`^Mode +strict$`,     // of rowel status
 	`^ *strict += true$`, // of an imported specification
 	`^rowel: \S+ is from an earlier release and not installed: .*`, // a page names the version of a shipped plugin
+	// Isolation is the default, and the GPUs of these nodes are declared without device files.
+	`^[ \t]*Lacks=a job can open other jobs' GPUs, since isolation is off: .*`,
 )
 
 // compilesGo matches the examples that take minutes with another release's SDK. A page is followed up to the first one;
