@@ -191,7 +191,7 @@ func (h *hangCluster) mountOnControllers(files string, use func(controller int, 
 		dirs = append(dirs, h.mounts[i].mountRemote(files))
 		use(i, dirs[i])
 	}
-	return onEach(func(i int) func() { return dirs[i].hang() })
+	return onEach(func(i int) func() { return dirs[i].hangOutsidePageFault(h.replicas[i].daemon()) })
 }
 
 func (h *hangCluster) startForHistory() (*jobStream, hangFunc) {

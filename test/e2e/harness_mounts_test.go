@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -186,6 +187,39 @@ func (d *remoteDir) link(name, path string) {
 func (d *remoteDir) hang() (end func()) {
 	d.t.Helper()
 	return suspendProcess(d.t, d.server.Pid)
+}
+
+// hangOutsidePageFault is hang, begun while a process waits for no mapped page. That wait stops all its goroutines at the
+// next garbage collection, and its guard then ends it (docs/decisions/0002-guard-process.md).
+func (d *remoteDir) hangOutsidePageFault(pid int) (end func()) {
+	d.t.Helper()
+	eventually(d.t, hangTimeout, "the hang begins outside a page fault", func() bool {
+		end = d.hang()
+		var waits string
+		eventually(d.t, hangTimeout, "all threads sleep", func() bool {
+			waits = threadWaits(pid)
+			return !strings.Contains(waits, "running")
+		})
+		if strings.Contains(waits, "\n-1 ") {
+			d.t.Logf("process %d waits for a page, the hang begins again", pid)
+			end()
+			return false
+		}
+		return true
+	})
+	return end
+}
+
+// threadWaits returns a line for each thread of a process: "running", or else the number of its system call, which is -1
+// in a page fault.
+func threadWaits(pid int) string {
+	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/syscall", pid)) // the pattern is well formed
+	waits := "\n"
+	for _, file := range files {
+		line, _ := os.ReadFile(file) // the thread may have ended
+		waits += string(line)
+	}
+	return waits
 }
 
 // suspendProcess stops a process that the test has started, and its children.
