@@ -20,7 +20,7 @@ type notKeptError struct {
 }
 
 func (e notKeptError) Error() string {
-	return fmt.Sprintf("the output of the last attempt in %s is not kept: %v", e.path, e.cause)
+	return fmt.Sprintf("the earlier output in %s is not kept: %v", e.path, e.cause)
 }
 
 // appendsTo reports whether the job keeps what an output file has. A rerun does not erase the output of other jobs.
@@ -29,13 +29,15 @@ func (j *job) appendsTo(path string) bool {
 }
 
 // moveEarlierOutput gives the file of the last attempt a hidden name, and puts an empty one in its place. It does nothing
-// unless the path is a regular file that the job can have written. It can hang.
+// unless the path is a regular file that the job can have written. A first attempt keeps the default file of an older job
+// with its ID, as of another cluster, as attempt 0. It can hang.
 func (j *job) moveEarlierOutput(acc account, path string) error {
 	earlier := j.order.GetLaunch().GetEarlierOutput()
-	if earlier == nil || j.appendsTo(path) {
+	parent, name := filepath.Split(path)
+	reusesName := j.info.Attempt == 1 && name == "slurm-"+j.info.DisplayID()+".out"
+	if (earlier == nil && !reusesName) || j.appendsTo(path) {
 		return nil
 	}
-	parent, name := filepath.Split(path)
 	nameOf := func(attempt uint32) string { return pattern.EarlierFile(name, j.info.ID, attempt) }
 	err := acc.do(func() error {
 		dir, err := acc.openPath(parent+".", unix.O_PATH|unix.O_DIRECTORY, 0)
@@ -51,7 +53,7 @@ func (j *job) moveEarlierOutput(acc account, path string) error {
 			return nil
 		}
 		isOlder := time.Unix(file.Mtim.Unix()).Before(j.info.SubmittedAt.Add(-clockTolerance))
-		if file.Mode&unix.S_IFMT != unix.S_IFREG || isOtherPerson(file.Uid) || isOlder {
+		if file.Mode&unix.S_IFMT != unix.S_IFREG || isOtherPerson(file.Uid) || (isOlder && !reusesName) {
 			return nil
 		}
 		return replaceFile(dir, name, nameOf(earlier.GetAttempt()), &file)

@@ -45,3 +45,17 @@ func TestRerunMovesOnlyARegularFileOfItsOwn(t *testing.T) {
 		}
 	}
 }
+
+func TestFirstAttemptKeepsTheDefaultOutputOfAnOlderJobWithItsID(t *testing.T) {
+	dir := t.TempDir()
+	j := &job{info: &core.Job{ID: 7, Attempt: 1, Spec: &core.JobSpec{}, SubmittedAt: time.Now().Add(time.Hour)}}
+	for name, isKept := range map[string]bool{"slurm-7.out": true, "chosen.out": false} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("results"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		err := j.moveEarlierOutput(account{}, filepath.Join(dir, name))
+		if kept, _ := os.ReadFile(filepath.Join(dir, "."+name+".7-0")); err != nil || (string(kept) == "results") != isKept {
+			t.Errorf("%s: kept %q: %v", name, kept, err)
+		}
+	}
+}
