@@ -116,7 +116,7 @@ func (j *Job) PlacedBy() Placer {
 // Pause records a job's suspension, preemption, release, failure and requeues. It is a separate struct because few jobs have one.
 // It is replaced, never modified.
 type Pause struct {
-	// A suspended job keeps its memory and generic resources, and releases its CPUs.
+	// A suspended job keeps its memory and generic resources, and releases Placement.WhileRunning.
 	Since       time.Time     // set until it resumes or its processes exit
 	Earlier     time.Duration // total duration of earlier suspensions
 	PreemptedBy JobID         // the job that is preempting it, or that ended it; 0: none
@@ -248,7 +248,9 @@ func (j *Job) Holds(p Placement) Resources {
 	}
 	if !j.Paused().Since.IsZero() {
 		p.CPUs = 0
+		return p.Resources
 	}
+	p.MemoryMiB += p.MemoryShareMiB
 	return p.Resources
 }
 
@@ -275,13 +277,16 @@ func (j *Job) ExpectedEnd() (time.Time, bool) {
 }
 
 // ShareOf returns the job's allocation on a node, or its per-node request if it has no placement there.
-func (j *Job) ShareOf(node string) Resources {
-	for _, placement := range j.Placements {
-		if placement.Node == node {
-			return placement.Resources
+func (j *Job) ShareOf(node string) Resources { return j.PlacementOn(node).Resources }
+
+// PlacementOn is ShareOf with the rest of the placement.
+func (j *Job) PlacementOn(node string) Placement {
+	for i := range j.Placements {
+		if j.Placements[i].Node == node {
+			return j.Placements[i]
 		}
 	}
-	return j.Spec.PerNode(max(1, uint32(len(j.Placements))))
+	return Placement{Node: node, Resources: j.Spec.PerNode(max(1, uint32(len(j.Placements))))}
 }
 
 // Transition moves the job to the next state, or returns a Conflict error if that transition is not allowed.

@@ -32,6 +32,11 @@ func (s *JobSpec) Charged(need Resources, threads uint32) Resources {
 // StartsAlone reports whether the job takes all of some resource of its nodes, and so needs idle ones.
 func (s *JobSpec) StartsAlone() bool { return s.Exclusive || s.On().NodeMemory }
 
+// LacksMemory reports whether the job would hold no memory although its partition counts that.
+func (s *JobSpec) LacksMemory() bool {
+	return !s.RequestsMemory() && !s.StartsAlone() && !s.On().UncountedMemory
+}
+
 // StartsBesideSuspended reports whether a job that starts alone may still do so, from feature level 6, where jobs are
 // suspended. It then holds the memory and the generic resources that those leave.
 func (s *JobSpec) StartsBesideSuspended() bool { return s.Exclusive && !s.On().NodeMemory }

@@ -31,6 +31,9 @@ const OmittedReservationAccess Omitted = 1 << 18
 // OmittedMemoryLimit marks a job that was queued while --mem=0 reserved no memory. It keeps that meaning. Feature level 10.
 const OmittedMemoryLimit Omitted = 1 << 19
 
+// OmittedMemoryShare marks the scheduler's copy of a job, whose MemPerCPU stands for its memory share. It is never stored.
+const OmittedMemoryShare Omitted = 1 << 20
+
 // Unscaled holds the amounts that a job had before a maximum of memory per CPU gave it more CPUs.
 type Unscaled struct {
 	CPUsPerTask, CPUsPerNode, CPUsPerGPU uint32

@@ -6,6 +6,10 @@ import "time"
 type Placement struct {
 	Node string `json:"node"`
 	Resources
+
+	// MemoryShareMiB is reserved for a job that requests no memory. It is no limit, and is not billed. Feature level 10.
+	MemoryShareMiB uint64 `json:"-"`
+
 	Tasks uint32 `json:"-"` // 0: the job's tasks are spread evenly. It is set from feature level 5
 
 	// Released means that nothing of the COMPLETING job is left on this node, which is free for others. It is set from
@@ -18,6 +22,11 @@ type Placement struct {
 	SystemTime time.Duration `json:"-"`
 	GPU        GPUUsage      `json:"-"` // likewise
 	Counters   Counters      `json:"-"`
+}
+
+// WhileRunning returns the part of a placement that a suspension releases.
+func (p *Placement) WhileRunning() Resources {
+	return Resources{CPUs: p.CPUs, MemoryMiB: p.MemoryShareMiB}
 }
 
 // SystemTime returns the part of Usage.CPUTime spent in the kernel.

@@ -35,6 +35,9 @@ type Start struct {
 	// GPUs has the GPU for the job's shards on each node, or is nil. It requires feature level 6.
 	GPUs []SharedGPU
 
+	// MemoryShares has Placement.MemoryShareMiB for each node, or is nil. It requires feature level 10.
+	MemoryShares []uint64
+
 	Partition string        // the one chosen, if the job names several; empty: its own
 	TimeLimit time.Duration // a reduced limit in whole seconds, if the job accepts one; 0: its own
 

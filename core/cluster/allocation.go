@@ -17,7 +17,7 @@ import (
 func (c *Class) Exceeds(held *Demand) Verdict {
 	for i := range c.perJob {
 		if amount := c.perJob[i].amount(held); amount > c.perJob[i].Most {
-			return c.perJob[i].exceeded(amount)
+			return c.perJob[i].exceededBy(held, amount)
 		}
 	}
 	return Verdict{}
@@ -143,10 +143,11 @@ func (l *Limit) amountsBySize(job *core.JobSpec, need core.Resources, copies uin
 			continue
 		}
 		share := job.Takes(job.Charged(need, size.threads), size.capacity)
-		amounts[size] = l.amount(&Demand{
+		demand := Demand{
 			Nodes: uint64(copies), CPUs: uint64(copies) * uint64(share.CPUs), MemoryMiB: uint64(copies) * share.MemoryMiB,
 			Gres: share.Gres.Times(copies), Time: job.TimeLimit,
-		})
+		}.of(job)
+		amounts[size] = l.amount(&demand)
 	}
 	return amounts
 }

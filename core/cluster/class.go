@@ -143,7 +143,7 @@ func (c *Class) tooMuch(job *core.JobSpec, nodes uint32, admits bool) Verdict {
 			case asked <= l.Most:
 			case l.Measure == PerNode && !admits && nodes < job.MostNodes(): // more nodes may do; see ExceedsOn
 			case l.Measure != Jobs || !c.waitsForJobs:
-				return l.exceeded(asked)
+				return l.exceededBy(&demand, asked)
 			case !admits:
 				return l.Verdict()
 			}

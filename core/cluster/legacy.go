@@ -46,6 +46,9 @@ func (r *Rules) RequeuesOnlyRunning(partition string) bool {
 	return isRetiredOff(r.JobRules(partition).RequeueFinishedElements)
 }
 
+// IsNonStrict reports whether these are the rules of NewLegacy for a cluster without slurm.strict.
+func (r *Rules) IsNonStrict() bool { return r.isLegacy && !r.spec.Slurm.Strict }
+
 // Denies reports whether NewLegacy has used the defaults of PreserveStrictDefaults.
 func (r *Rules) Denies() bool { return r.denies }
 

@@ -151,7 +151,7 @@ func (l *Limit) count(measure Measure, d *Demand) uint64 {
 	case CPUs:
 		return d.CPUs
 	case MemoryMiB:
-		return d.MemoryMiB
+		return d.MemoryMiB + d.MemoryShareMiB
 	case GPUs:
 		return uint64(d.Gres.Count("gpu"))
 	case Gres:
@@ -174,6 +174,8 @@ type Demand struct {
 	Gres      core.Gres
 	Licenses  core.Gres
 	Time      time.Duration // limit; 0: none
+
+	MemoryShareMiB uint64 // counts against limits, but is not billed
 
 	SharedMilliGPUs uint64 // the shards in Gres, in thousandths of a GPU; only of an allocation
 	OnlyWholeGPUs   bool   // allowances of GPUs ignore the shards, as below feature.ShardAllowances
@@ -204,7 +206,7 @@ func roundedUp(job *core.JobSpec, nodes uint32) Demand {
 		Nodes: uint64(nodes), CPUs: uint64(nodes) * uint64(need.CPUs), MemoryMiB: uint64(nodes) * need.MemoryMiB,
 		Gres: need.Gres.Times(nodes), Licenses: job.On().Licenses, Time: job.TimeLimit,
 		exempt: job.Omits(core.OmittedWallLimits),
-	}
+	}.of(job)
 }
 
 // Asked is the function Asked, at the feature level of the class.
@@ -221,7 +223,7 @@ func Total(job *core.JobSpec, needs []core.Resources) Demand {
 	for _, need := range needs {
 		d.CPUs, d.MemoryMiB, d.Gres = d.CPUs+uint64(need.CPUs), d.MemoryMiB+need.MemoryMiB, d.Gres.Plus(need.Gres)
 	}
-	return d
+	return d.of(job)
 }
 
 // Held returns what a job holds on its nodes.
@@ -230,6 +232,7 @@ func Held(job *core.JobSpec, on []core.Placement) Demand {
 	for i := range on {
 		d.CPUs += uint64(on[i].CPUs)
 		d.MemoryMiB += on[i].MemoryMiB
+		d.MemoryShareMiB += on[i].MemoryShareMiB
 		d.Gres = d.Gres.Plus(on[i].Gres)
 		d.SharedMilliGPUs += on[i].Shards.MilliGPUs()
 	}

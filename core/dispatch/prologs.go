@@ -26,6 +26,7 @@ func (r *router) startHost(s *session, view *state.View, job *core.Job) {
 // slurmSettingsOf returns the slurm block with a node's place in the topology.
 func slurmSettingsOf(view *state.View, node string) *wire.SlurmSettings {
 	settings := wire.FromSlurmSettings(view.SlurmSettings())
+	settings.Strict = !view.WasNonStrict() // the strict agents of 0.7.0 hide failures that the others report
 	if network := topology.Of(view).Default(); !network.IsFlat() {
 		settings.TopologyAddress, settings.TopologyPattern = network.Address(node)
 	}

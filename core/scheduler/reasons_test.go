@@ -55,7 +55,7 @@ func TestReasonsSayWhyAJobWaits(t *testing.T) {
 		},
 		"resources": {
 			nodes: two, cpus: 2, prepare: func(c *cluster) { c.submit(2); c.cycle() },
-			reason: core.ReasonResources, message: "waiting until 2 CPUs, 0 MiB on one node are free",
+			reason: core.ReasonResources, message: "waiting until 2 CPUs, 1000 MiB on one node are free",
 		},
 		"priority": {
 			nodes: two, cpus: 1, prepare: func(c *cluster) { c.submit(2); c.submit(2); c.cycle() },

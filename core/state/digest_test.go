@@ -129,6 +129,7 @@ func TestDigestCountsWhatIsInNoTable(t *testing.T) {
 	change("next job", func(h *db.Head) { h.NextJob++ })
 	change("restores", func(h *db.Head) { h.Restores++ })
 	change("upgrade", func(h *db.Head) { h.UpgradedFrom++ })
+	change("mode", func(h *db.Head) { h.WasNonStrict = true })
 	change("rebuild", func(h *db.Head) { h.Rebuild.WaitUntil = start })
 	change("backups", func(h *db.Head) { h.Backup.Records++ })
 	change("time of a rebuild", func(h *db.Head) { h.Rebuild.At = start })

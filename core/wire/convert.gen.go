@@ -2729,6 +2729,7 @@ func decodePlacement(v *core.Placement, m *Placement) {
 	if m.Counters != nil {
 		decodeCounters(&v.Counters, m.Counters)
 	}
+	v.MemoryShareMiB = m.MemoryShareMib
 	afterDecodePlacement(v, m)
 }
 
@@ -3527,6 +3528,7 @@ func decodeStart(v *core.Start, m *Start) (err error) {
 		decodeSharedGPU(&v.GPUs[i], m.Gpus[i])
 	}
 	v.Blocked = m.Blocked
+	v.MemoryShares = m.MemoryShares
 	return nil
 }
 
@@ -5209,6 +5211,7 @@ func encodePlacement(m *Placement, v *core.Placement) {
 		m.Counters = new(Counters)
 		encodeCounters(m.Counters, &v.Counters)
 	}
+	m.MemoryShareMib = v.MemoryShareMiB
 	afterEncodePlacement(m, v)
 }
 
@@ -5812,6 +5815,7 @@ func encodeStart(m *Start, v *core.Start) {
 		encodeSharedGPU(m.Gpus[i], &v.GPUs[i])
 	}
 	m.Blocked = v.Blocked
+	m.MemoryShares = v.MemoryShares
 }
 
 func encodeStateChange(m *StateChange, v *core.StateChange) {

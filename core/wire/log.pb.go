@@ -3686,6 +3686,7 @@ type Start struct {
 	Shares           []*NodeShare           `protobuf:"bytes,5,rep,name=shares,proto3" json:"shares,omitempty"`                                                // on each node; none: even
 	Gpus             []*SharedGPU           `protobuf:"bytes,6,rep,name=gpus,proto3" json:"gpus,omitempty"`                                                    // on each node; none: the fullest that has room
 	Blocked          string                 `protobuf:"bytes,7,opt,name=blocked,proto3" json:"blocked,omitempty"`                                              // host list of all nodes in the blocks that the job has to itself
+	MemoryShares     []uint64               `protobuf:"varint,8,rep,packed,name=memory_shares,json=memoryShares,proto3" json:"memory_shares,omitempty"`        // MiB on each node, for a job that requests no memory
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -3767,6 +3768,13 @@ func (x *Start) GetBlocked() string {
 		return x.Blocked
 	}
 	return ""
+}
+
+func (x *Start) GetMemoryShares() []uint64 {
+	if x != nil {
+		return x.MemoryShares
+	}
+	return nil
 }
 
 // The GPU on which a job's shards lie; see core.SharedGPU.
@@ -6817,6 +6825,7 @@ type SnapshotHeader struct {
 	MailUntilUnixNano int64                  `protobuf:"varint,31,opt,name=mail_until_unix_nano,json=mailUntilUnixNano,proto3" json:"mail_until_unix_nano,omitempty"`
 	FormerAccounts    []*FormerAccount       `protobuf:"bytes,32,rep,name=former_accounts,json=formerAccounts,proto3" json:"former_accounts,omitempty"` // oldest first
 	Bills             bool                   `protobuf:"varint,33,opt,name=bills,proto3" json:"bills,omitempty"`                                        // from version 14: as in StoredSpec, of which a new cluster has none
+	WasNonStrict      bool                   `protobuf:"varint,34,opt,name=was_non_strict,json=wasNonStrict,proto3" json:"was_non_strict,omitempty"`    // from version 14: the cluster reached feature level 10 in the non-strict mode
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -6973,6 +6982,13 @@ func (x *SnapshotHeader) GetFormerAccounts() []*FormerAccount {
 func (x *SnapshotHeader) GetBills() bool {
 	if x != nil {
 		return x.Bills
+	}
+	return false
+}
+
+func (x *SnapshotHeader) GetWasNonStrict() bool {
+	if x != nil {
+		return x.WasNonStrict
 	}
 	return false
 }
@@ -8215,7 +8231,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x06shares\x18\x05 \x03(\v2\x13.rowel.v1.NodeShareR\x06shares\"J\n" +
 	"\aPreempt\x12%\n" +
 	"\x05start\x18\x01 \x01(\v2\x0f.rowel.v1.StartR\x05start\x12\x18\n" +
-	"\avictims\x18\x02 \x03(\x04R\avictims\"\xeb\x01\n" +
+	"\avictims\x18\x02 \x03(\x04R\avictims\"\x90\x02\n" +
 	"\x05Start\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\x04R\x03job\x12\x14\n" +
 	"\x05nodes\x18\x02 \x03(\tR\x05nodes\x12\x1c\n" +
@@ -8223,7 +8239,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\x12time_limit_seconds\x18\x04 \x01(\x04R\x10timeLimitSeconds\x12+\n" +
 	"\x06shares\x18\x05 \x03(\v2\x13.rowel.v1.NodeShareR\x06shares\x12'\n" +
 	"\x04gpus\x18\x06 \x03(\v2\x13.rowel.v1.SharedGPUR\x04gpus\x12\x18\n" +
-	"\ablocked\x18\a \x01(\tR\ablocked\"7\n" +
+	"\ablocked\x18\a \x01(\tR\ablocked\x12#\n" +
+	"\rmemory_shares\x18\b \x03(\x04R\fmemoryShares\"7\n" +
 	"\tSharedGPU\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x16\n" +
 	"\x06device\x18\x02 \x01(\rR\x06device\"5\n" +
@@ -8472,7 +8489,7 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"\tjob_table\x18\xa0\x01 \x01(\v2\x12.rowel.v1.JobTableH\x00R\bjobTable\x12+\n" +
 	"\x04task\x18\xb4\x01 \x01(\v2\x14.rowel.v1.StoredTaskH\x00R\x04task\x12)\n" +
 	"\x03end\x18\a \x01(\v2\x15.rowel.v1.SnapshotEndH\x00R\x03endB\x06\n" +
-	"\x04kind\"\xe7\x05\n" +
+	"\x04kind\"\x8d\x06\n" +
 	"\x0eSnapshotHeader\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12$\n" +
@@ -8492,7 +8509,8 @@ const file_core_wire_log_proto_rawDesc = "" +
 	"mail_index\x18\x1e \x01(\x04R\tmailIndex\x12/\n" +
 	"\x14mail_until_unix_nano\x18\x1f \x01(\x03R\x11mailUntilUnixNano\x12@\n" +
 	"\x0fformer_accounts\x18  \x03(\v2\x17.rowel.v1.FormerAccountR\x0eformerAccounts\x12\x14\n" +
-	"\x05bills\x18! \x01(\bR\x05bills\"\xcb\x01\n" +
+	"\x05bills\x18! \x01(\bR\x05bills\x12$\n" +
+	"\x0ewas_non_strict\x18\" \x01(\bR\fwasNonStrict\"\xcb\x01\n" +
 	"\n" +
 	"StoredSpec\x12\x12\n" +
 	"\x04spec\x18\x01 \x01(\fR\x04spec\x12\x14\n" +

@@ -1482,15 +1482,16 @@ func (x *Payload) GetGroups() []uint32 {
 }
 
 type Placement struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	Resources     *Resources             `protobuf:"bytes,2,opt,name=resources,proto3" json:"resources,omitempty"`
-	Usage         *Usage                 `protobuf:"bytes,3,opt,name=usage,proto3" json:"usage,omitempty"`        // usage of the tasks on this node, if the script runs on another
-	Tasks         uint32                 `protobuf:"varint,4,opt,name=tasks,proto3" json:"tasks,omitempty"`       // 0: the job's tasks are spread evenly
-	Released      bool                   `protobuf:"varint,5,opt,name=released,proto3" json:"released,omitempty"` // the job is COMPLETING, and no longer holds this node
-	Counters      *Counters              `protobuf:"bytes,6,opt,name=counters,proto3" json:"counters,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Node           string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Resources      *Resources             `protobuf:"bytes,2,opt,name=resources,proto3" json:"resources,omitempty"`
+	Usage          *Usage                 `protobuf:"bytes,3,opt,name=usage,proto3" json:"usage,omitempty"`        // usage of the tasks on this node, if the script runs on another
+	Tasks          uint32                 `protobuf:"varint,4,opt,name=tasks,proto3" json:"tasks,omitempty"`       // 0: the job's tasks are spread evenly
+	Released       bool                   `protobuf:"varint,5,opt,name=released,proto3" json:"released,omitempty"` // the job is COMPLETING, and no longer holds this node
+	Counters       *Counters              `protobuf:"bytes,6,opt,name=counters,proto3" json:"counters,omitempty"`
+	MemoryShareMib uint64                 `protobuf:"varint,7,opt,name=memory_share_mib,json=memoryShareMib,proto3" json:"memory_share_mib,omitempty"` // reserved for a job that requests no memory; no limit, and not billed
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Placement) Reset() {
@@ -1563,6 +1564,13 @@ func (x *Placement) GetCounters() *Counters {
 		return x.Counters
 	}
 	return nil
+}
+
+func (x *Placement) GetMemoryShareMib() uint64 {
+	if x != nil {
+		return x.MemoryShareMib
+	}
+	return 0
 }
 
 type Job struct {
@@ -4728,14 +4736,15 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x06script\x18\x01 \x01(\fR\x06script\x12\x12\n" +
 	"\x04argv\x18\x02 \x03(\tR\x04argv\x12 \n" +
 	"\venvironment\x18\x03 \x03(\tR\venvironment\x12\x16\n" +
-	"\x06groups\x18\x04 \x03(\rR\x06groups\"\xdb\x01\n" +
+	"\x06groups\x18\x04 \x03(\rR\x06groups\"\x85\x02\n" +
 	"\tPlacement\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
 	"\x05usage\x18\x03 \x01(\v2\x0f.rowel.v1.UsageR\x05usage\x12\x14\n" +
 	"\x05tasks\x18\x04 \x01(\rR\x05tasks\x12\x1a\n" +
 	"\breleased\x18\x05 \x01(\bR\breleased\x12.\n" +
-	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\"\xa5\x12\n" +
+	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\x12(\n" +
+	"\x10memory_share_mib\x18\a \x01(\x04R\x0ememoryShareMib\"\xa5\x12\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +

@@ -110,6 +110,9 @@ func testRollingUpgrade(t *testing.T, mode releasedMode) {
 
 	c.upgradeControllers()
 	for _, agent := range agents {
+		if mode.keeps {
+			c.wantStepWithoutDirectoryFails()
+		}
 		c.upgrade(agent)
 		c.wantShortJobCompletes()
 	}
@@ -157,6 +160,16 @@ func (c *cluster) wantShortJobCompletes() {
 	c.t.Helper()
 	if job := c.finish(c.submit(c.script("short", ""))[0], hangTimeout); job.State != core.JobCompleted {
 		c.t.Errorf("a job ended %s (%s)", job.State, job.Message)
+	}
+}
+
+// wantStepWithoutDirectoryFails tries each node. A strict agent of the last release runs such a step in /tmp.
+func (c *cluster) wantStepWithoutDirectoryFails() {
+	c.t.Helper()
+	job := c.script("homeless", c.binary+" run --chdir /nonexistent sh -c 'echo ran >>"+c.dir+"/homeless.txt'")
+	job.Spec.Nodes, job.Spec.Tasks = 2, 2
+	if ended := c.finish(c.submit(job)[0], hangTimeout); ended.State != core.JobFailed || c.contents("homeless.txt") != "" {
+		c.t.Errorf("a step without its directory has run, and its job ended %s", ended.State)
 	}
 }
 

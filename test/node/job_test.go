@@ -22,7 +22,13 @@ type job struct {
 // submit runs a bash script, which can use witnessFunctions. The options override the defaults.
 func (n *node) submit(owner user, script string, options ...string) *job {
 	n.t.Helper()
-	cmd := owner.command(n.t.Context(), slices.Concat([]string{"sbatch", "--parsable", "--mem=60", "--chdir=" + localDir}, options)...)
+	return n.submitWith(owner, script, append([]string{"--mem=60"}, options...))
+}
+
+// submitWith is submit without a default for the memory.
+func (n *node) submitWith(owner user, script string, options []string) *job {
+	n.t.Helper()
+	cmd := owner.command(n.t.Context(), slices.Concat([]string{"sbatch", "--parsable", "--chdir=" + localDir}, options)...)
 	cmd.Env = append(cmd.Env, fmt.Sprint("WITNESS_PORT=", theWitness.port))
 	cmd.Stdin = strings.NewReader("#!/bin/bash" + witnessFunctions + script + "\n")
 	out, err := cmd.CombinedOutput()

@@ -54,6 +54,15 @@ func TestOOMKillOfTheWholeNodeBlamesTheNode(t *testing.T) {
 	bystander.finish()
 }
 
+func TestOOMKillSparesALargerJobWithinItsMemory(t *testing.T) {
+	n := useNode(t)
+	large := n.start(ann, `workload fill 1000 600 &
+		until (( $(awk '/^RssAnon/ { print $2 }' /proc/$!/status) > 1000 * 1024 )); do sleep 1; done
+		pause; kill $!`, "--mem=1100")
+	n.submitWith(bob, "workload fill 500 20 & workload fill 500 20; wait", nil).awaitEnd("OUT_OF_MEMORY")
+	large.finish()
+}
+
 func TestOOMKillEndsOnlyTheStepAtItsLimit(t *testing.T) {
 	for name, command := range map[string]string{
 		"private memory": "workload fill 120 5",

@@ -147,6 +147,7 @@ func (j *job) await(p *process) (status unix.WaitStatus, survivors []procfs.Stat
 	over := make(chan struct{})
 	defer close(over)
 	go j.memory.watch(p.members, j.order.GetHost() && j.node != j.info.BatchHost(), over)
+	go j.watchMemoryShare(p.members, over)
 	go j.watchSpool(over, spoolCheck)
 	return p.await(j.unkillableTimeout())
 }

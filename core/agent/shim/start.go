@@ -124,6 +124,7 @@ func (j *job) start(c command) (*process, error) {
 		path = c.path
 	}
 	all, first := j.members, c.asFirstProcess(j.order.GetHost())
+	first.OOMScore = j.oomScore()
 	all.tree.takeUsage() // that of hooks is not the job's
 	p, err := userfs.Get(j.untilStopped(), path, func() (*process, error) {
 		started, err := all.tree.start(first)

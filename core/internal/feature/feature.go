@@ -134,4 +134,5 @@ const (
 	OwnerNames   = 10 // a job's owner has both its UID and its user's name
 	JobGroups    = 10 // core.Payload.Groups
 	OneBehaviour = 10 // the retired keys of the specification are gone, and no key keeps an earlier default
+	MemoryShares = 10 // core.Start.MemoryShares
 )

@@ -265,7 +265,7 @@ func (m *Manager) start(s *step) bool {
 			JobName:              job.Spec.Name, User: job.Spec.User, ArrayJob: uint64(job.ArrayID), ArrayIndex: job.ArrayIndex,
 			Defaults: m.config.Slurm.GetStepDefaults(),
 
-			Strict: true, ReportInterrupt: true, KillAfterTerm: true, // they select today's behaviour in the programs of 0.7.0
+			Strict: m.config.Slurm.GetStrict(), ReportInterrupt: true, KillAfterTerm: true, // for the programs of 0.7.0
 		},
 	})
 	s.demand = nil

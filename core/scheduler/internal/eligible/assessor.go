@@ -65,18 +65,34 @@ func (a *Assessor) groundsChanged() bool {
 
 // assessRequest assesses one variant of a submitted request. A Count of 0 comes with a reason or a reached limit.
 func (a *Assessor) assessRequest(submitted, variant *core.JobSpec) (Request, cluster.Verdict) {
-	region, reason := a.region(variant)
+	located, region, reason := a.locate(variant)
 	if refused(reason) {
 		return Request{}, reason
 	}
-	shape := a.allowedShape(variant, region)
-	if !shape.Possible() {
-		return Request{}, a.Match.WhyImpossible(variant, shape, a.Splits)
+	shape := a.allowedShape(located, region)
+	if shape.Possible() {
+		return a.applyLimits(submitted, located, shape)
 	}
-	return a.applyLimits(submitted, variant, shape)
+	if located != variant { // a memory share fits wherever its CPUs do, so the reason leaves it out
+		shape = a.allowedShape(variant, region)
+	}
+	return Request{}, a.Match.WhyImpossible(variant, shape, a.Splits)
 }
 
 func refused(reason cluster.Verdict) bool { return reason != cluster.Verdict{} }
+
+// locate returns the region of a job, and the job with the memory share that it needs there. A policy sees one request
+// for all nodes, so that is the share of the node with the least memory for each CPU.
+func (a *Assessor) locate(spec *core.JobSpec) (_ *core.JobSpec, region uint32, reason cluster.Verdict) {
+	region, reason = a.region(spec)
+	class := a.Limits.class(spec)
+	if refused(reason) || !a.Limits.Rules.ReservesMemoryShare(class, spec) {
+		return spec, region, reason
+	}
+	least, _ := a.Match.MemoryPerCPU(region)
+	spec = a.Limits.Rules.WithMemoryShare(spec, least)
+	return spec, region, class.Standing(spec, spec.Nodes)
+}
 
 // region returns where the rules let a job run, or why it may not start at all.
 func (a *Assessor) region(spec *core.JobSpec) (uint32, cluster.Verdict) {

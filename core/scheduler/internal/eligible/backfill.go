@@ -114,18 +114,18 @@ func (a *Assessor) onReservedNodes(
 	if at < 0 || count < variants[at].Nodes || count > variants[at].MostNodes() {
 		return r, false
 	}
-	region, reason := a.region(variants[at])
+	variant, region, reason := a.locate(variants[at])
 	if refused(reason) {
 		return r, false
 	}
-	shape, possible := a.Match.OnNodes(variants[at], region, reserved.Nodes)
+	shape, possible := a.Match.OnNodes(variant, region, reserved.Nodes)
 	if reserved.Shares != nil {
-		if wide := a.withSplit(variants[at], a.shape(variants[at], region)); wide.Split != nil {
+		if wide := a.withSplit(variant, a.shape(variant, region)); wide.Split != nil {
 			shape, possible = a.Match.SplitOn(wide, reserved.Nodes)
 		}
 	}
 	if possible {
-		r, _ = a.applyLimits(submitted, variants[at], shape)
+		r, _ = a.applyLimits(submitted, variant, shape)
 	}
 	return r, r.Allowed > 0
 }

@@ -273,7 +273,6 @@ func TestSimilarRequestsShareABucket(t *testing.T) {
 	s := newSite(t, 3)
 	s.given.Splits = true
 	s.Partitions(core.Partition{Name: "main"}, core.Partition{Name: "high", Tier: 2})
-	memory := func(mib uint64) sitetest.Edit { return func(spec *core.JobSpec) { spec.MemoryMiB = mib } }
 	s.Submit(memory(100))
 	s.Submit(memory(127), sitetest.Lasts(59*time.Minute))
 	s.Submit(memory(128))
@@ -288,7 +287,7 @@ func TestSimilarRequestsShareABucket(t *testing.T) {
 		kinds = append(kinds, [5]uint32{k.Footprint, k.Bucket, k.Memory, k.TimeLimit, k.Tier - q.Groups.Kinds[1].Tier})
 	}
 	sitetest.Equal(t, "kinds", kinds, [][5]uint32{
-		{0, 0, 100, 3600}, {0, 0, 127, 3540}, {0, 1, 128, 3600}, {0, 2, 100, 7200}, {1, 3, 0, 3600, kinds[4][4]}, {2, 4, 0, 3600},
+		{0, 0, 100, 3600}, {0, 0, 127, 3540}, {0, 1, 128, 3600}, {0, 2, 100, 7200}, {1, 3, 0, 3600, kinds[4][4]}, {2, 4, 100, 3600},
 	})
 	sitetest.Equal(t, "buckets", q.Groups.Buckets(), 5)
 	whole, split := q.Groups.Footprints[1], q.Groups.Footprints[2]
@@ -345,3 +344,5 @@ func TestBuffersOfALongQueueAreReleasedOnceItHasDrained(t *testing.T) {
 	s.offers("1@n1")
 	sitetest.Equal(t, "is small", cap(s.Queue.records.list) < 100, true)
 }
+
+func memory(mib uint64) sitetest.Edit { return func(spec *core.JobSpec) { spec.MemoryMiB = mib } }

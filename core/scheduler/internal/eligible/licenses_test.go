@@ -22,7 +22,7 @@ func TestFirstJobThatLacksALicenseClaimsIt(t *testing.T) {
 	s := licensed(t)
 	s.Submit(needs("a:1"), long)
 	s.Submit(needs("a:5"), func(spec *core.JobSpec) { spec.Nice = 1 })
-	s.Submit(needs("a:4"))
+	s.Submit(needs("a:4"), memory(1))
 	s.Submit(needs("a:1"), long)
 	s.Submit(needs("a:1"))
 	s.Submit(needs("b:1"), long)

@@ -54,6 +54,9 @@ func (a *Assessor) limitedByNodes(spec *core.JobSpec, region uint32) bool {
 	if spec.On().Layout.IdleThreadMemory {
 		most.MemoryMiB = max(most.MemoryMiB, most.CPUs*spec.MemPerCPU)
 	}
+	if spec.Omits(core.OmittedMemoryShare) {
+		most.MemoryMiB, most.MemoryShareMiB = 0, most.CPUs*spec.MemPerCPU
+	}
 	most.Nodes, most.Licenses, a.volatile = 0, "", true
 	starts, _ := a.Limits.room(class.Takes(nil, &most))
 	return starts == 0 || refused(class.Exceeds(&most))

@@ -49,8 +49,8 @@ func TestJobGetsTheDefaultsOfEachOfItsPartitions(t *testing.T) {
 
 func TestJobWithoutChoicesIsOfferedWithItsOwnRequest(t *testing.T) {
 	s := apart(t, 4, 4)
-	s.Submit()
-	s.Submit(sitetest.In("main,other"))
+	s.Submit(memory(1))
+	s.Submit(memory(1), sitetest.In("main,other"))
 	for _, c := range s.offers("1@n1 2@n1") {
 		sitetest.Equal(t, "is not copied", c.Spec == c.Job.Spec, true)
 		sitetest.Equal(t, "nor for its own partition", s.Queue.InPartition(c.Spec, "main") == c.Spec, true)
@@ -63,7 +63,7 @@ func TestVariantsAreKeptUntilTheRulesChange(t *testing.T) {
 		if hasThreads {
 			s.threaded("n1", 2)
 		}
-		s.Submit(terms(core.Terms{MinTime: time.Minute, Spread: true}))
+		s.Submit(memory(1), terms(core.Terms{MinTime: time.Minute, Spread: true}))
 		first := s.update()[0].Spec
 		sitetest.Equal(t, "in the next cycle", s.update()[0].Spec == first, true)
 		s.tiered()

@@ -40,12 +40,14 @@ type Matcher struct {
 	threads threadCounts
 	splits  map[splitKey]*Split
 	choices map[query]choice // valid for one cycle
+
+	memoryPerCPU map[uint32][2]uint64 // by region
 }
 
 // Reset drops all regions and sets. It is required after the table was rebuilt.
 func (m *Matcher) Reset(nodes *inventory.Table, rules *cluster.Rules) {
 	m.nodes, m.threads, m.choices = nodes, threadCounts{most: map[uint32]uint32{}}, map[query]choice{}
-	m.splits = map[splitKey]*Split{}
+	m.splits, m.memoryPerCPU = map[splitKey]*Split{}, map[uint32][2]uint64{}
 	m.regions.reset(nodes, rules)
 	m.Sets.reset(nodes, &m.regions)
 	m.reasons = newReasons(nodes, &m.regions)

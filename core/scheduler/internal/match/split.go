@@ -23,7 +23,7 @@ type splitKey struct {
 	size                                     core.JobSize
 	layout                                   core.CPULayout
 	minNodes, maxNodes, threads, tasksPerGPU uint32
-	overcommit, whole, uncounted             bool
+	overcommit, whole, uncounted, share      bool
 }
 
 // Intern returns one shared and unchangeable value for all equal splits, of which even a long queue has few.
@@ -31,7 +31,7 @@ func (m *Matcher) Intern(s *Split) *Split {
 	spec, on := s.Spec, s.Spec.On()
 	key := splitKey{
 		spec.Size(), on.Layout, s.MinNodes, s.MaxNodes, s.Threads, on.TasksPerGPU, on.Overcommit, NeedsIdleNodes(spec),
-		on.UncountedMemory,
+		on.UncountedMemory, spec.Omits(core.OmittedMemoryShare),
 	}
 	if m.splits[key] == nil {
 		s.Number = uint32(len(m.splits))

@@ -142,5 +142,6 @@ func (v *Validator) startOf(a *allocation) core.Start {
 			break
 		}
 	}
+	start.MemoryShares = q.MemoryShares(a.Request, &start)
 	return start
 }

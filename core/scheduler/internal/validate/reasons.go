@@ -99,7 +99,7 @@ func (v *Validator) correctHeads() {
 func describeNeed(c *eligible.Candidate) string {
 	if c.Split != nil {
 		all := cluster.Asked(c.Spec, c.Nodes)
-		total := core.Resources{CPUs: uint32(all.CPUs), MemoryMiB: all.MemoryMiB, Gres: all.Gres}
+		total := core.Resources{CPUs: uint32(all.CPUs), MemoryMiB: all.MemoryMiB + all.MemoryShareMiB, Gres: all.Gres}
 		if c.Split.MinNodes == c.Split.MaxNodes {
 			return fmt.Sprintf("%v on %d nodes together", total, c.Split.MinNodes)
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/lazymap"
 	"github.com/rowelhq/rowel/core/scheduler/internal/buffer"
 	"github.com/rowelhq/rowel/core/scheduler/internal/eligible"
 	"github.com/rowelhq/rowel/core/scheduler/internal/input"
@@ -49,7 +50,8 @@ type jobAccounts struct {
 	texts    map[uint32]string          // for core.ReasonPolicy
 	limited  map[uint32]cluster.Verdict // the limit that earlier starts used up
 	flexible map[choice]*eligible.Candidate
-	deferred map[core.JobID]bool // see window.Window.Overtakers
+	raisable map[choice]*eligible.Candidate // see raiseMemoryShares
+	deferred map[core.JobID]bool            // see window.Window.Overtakers
 }
 
 // choice is a job in the partition of a core.Start.
@@ -186,6 +188,9 @@ func (v *Validator) addStart(row uint32, a *allocation, takes []cluster.Take) {
 	v.planned[a.ID] = append(v.planned[a.ID], a.Candidate)
 	if a.Spec.On().MinTime > 0 {
 		v.jobs.flexible[choice{a.ID, a.OtherPartition()}] = a.Candidate
+	}
+	if v.window.Queue.MayRaiseMemoryShares(a.Request) {
+		lazymap.Set(&v.jobs.raisable, choice{a.ID, a.OtherPartition()}, a.Candidate)
 	}
 }
 

@@ -89,6 +89,9 @@ func (v *State) Digest() core.Digest {
 	if v.UpgradedFrom > 0 {
 		b = binary.LittleEndian.AppendUint32(b, v.UpgradedFrom)
 	}
+	if v.WasNonStrict {
+		b = append(b, "non-strict"...)
+	}
 	if r := v.Rebuild; r != (core.Rebuild{}) {
 		b = fmt.Appendf(b, "%q %d %t %d", r.ClusterID, UnixNano(r.SavedAt), r.Rerun, UnixNano(r.WaitUntil))
 	}

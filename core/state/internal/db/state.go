@@ -75,6 +75,8 @@ type Head struct {
 	Former *[]core.FormerAccount // see FormerAccounts; replaced, never modified
 
 	UpgradedFrom uint32 // the level before it reached feature.UpgradedFrom; 0: the cluster was founded later
+
+	WasNonStrict bool // when it reached feature.OneBehaviour; see state.View.WasNonStrict
 }
 
 // SharedSettings returns the zero value if none were published.

@@ -95,7 +95,7 @@ func (ap *Applier) start(start core.Start, plan *core.Plan) core.JobID {
 	}
 	for _, placement := range job.Placements {
 		node := ap.EditNode(placement.Node)
-		node.Allocated = node.Allocated.Plus(placement.Resources)
+		node.Allocated = node.Allocated.Plus(job.Holds(placement))
 		node.Jobs++
 		node.Power.Wanted = false
 	}
@@ -124,6 +124,9 @@ func (ap *Applier) placements(spec *core.JobSpec, start core.Start) []core.Place
 	for i, need := range ap.needs(spec, start) {
 		free := ap.Node(start.Nodes[i]).Free()
 		placements[i] = core.Placement{Node: start.Nodes[i], Resources: spec.Takes(need, free)}
+		if start.MemoryShares != nil {
+			placements[i].MemoryMiB, placements[i].MemoryShareMiB = 0, need.MemoryMiB
+		}
 		if start.GPUs != nil {
 			if chosen, fits := need.OnGPU(start.GPUs[i], free); fits {
 				placements[i].Gres, placements[i].Shards = chosen.Gres, chosen.Shards
@@ -152,6 +155,9 @@ func (ap *Applier) needs(spec *core.JobSpec, start core.Start) (needs []core.Res
 				needs[i] = spec.Charged(needs[i], node.ThreadsPerCore())
 			}
 		}
+	}
+	for i := range min(len(needs), len(start.MemoryShares)) {
+		needs[i].MemoryMiB = start.MemoryShares[i]
 	}
 	return needs
 }

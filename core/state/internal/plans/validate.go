@@ -3,6 +3,7 @@ package plans
 import (
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/cluster"
+	"github.com/rowelhq/rowel/core/internal/feature"
 )
 
 // checkStart returns why the start may not happen now, in a sentence, or nil.
@@ -60,6 +61,11 @@ func (ap *Applier) mayStart(start core.Start) error {
 	}
 	if start.GPUs != nil && (len(start.GPUs) != len(start.Nodes) || job.Spec.Exclusive) {
 		return core.Refuse(core.Invalid, "plan_gpus_invalid", job.DisplayID())
+	}
+	if start.MemoryShares != nil {
+		if len(start.MemoryShares) != len(start.Nodes) || !job.Spec.LacksMemory() || !ap.Has(feature.MemoryShares) {
+			return core.Refuse(core.Invalid, "plan_shares_invalid", job.DisplayID())
+		}
 	}
 	if start.Shares != nil {
 		split, flexible := cluster.SplitOf(job.Spec)

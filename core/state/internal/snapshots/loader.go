@@ -171,7 +171,7 @@ func (b *loader) addHeader(h *wire.SnapshotHeader) error {
 	b.NextJob, b.Skipped = core.JobID(h.GetNextJob()), new(wire.ToIDRanges(h.GetSkipped()))
 	b.Seeded = h.GetPluginsSeeded()
 	b.Restored, b.Restores, b.SavedAt = h.GetRestoredIndex(), h.GetRestores(), db.FromUnixNano(h.GetSavedUnixNano())
-	b.UpgradedFrom, b.Billing = h.GetUpgradedFrom(), h.GetBills()
+	b.UpgradedFrom, b.Billing, b.WasNonStrict = h.GetUpgradedFrom(), h.GetBills(), h.GetWasNonStrict()
 	b.Mail = core.RecordMail{Index: h.GetMailIndex(), Until: db.FromUnixNano(h.GetMailUntilUnixNano())}
 	b.Former = new(wire.ToFormerAccounts(h.GetFormerAccounts()))
 	rebuild, badRebuild := wire.ToRebuild(h.GetRebuild())

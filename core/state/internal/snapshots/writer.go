@@ -71,7 +71,7 @@ func (w *writer) writeRecords(v *db.State, level uint32) {
 		UpgradedFrom: v.UpgradedFrom, Rebuild: wire.FromRebuild(v.Rebuild), Backup: wire.FromBackupStatus(v.Backup),
 		ImportLease: wire.FromImportLease(v.ImportLease), SharedSettings: settings,
 		MailIndex: v.Mail.Index, MailUntilUnixNano: db.UnixNano(v.Mail.Until), FormerAccounts: wire.FromFormerAccounts(v.FormerAccounts()),
-		Bills: v.Billing && level >= feature.OneBehaviour,
+		Bills: v.Billing && level >= feature.OneBehaviour, WasNonStrict: v.WasNonStrict,
 	}}})
 	var payloads db.PayloadWriter
 	for record := range v.Everything() {

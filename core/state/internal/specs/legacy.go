@@ -57,7 +57,7 @@ func (e *Editor) RetireKeys() {
 			db.Edits.Put(e.Txn, &edit)
 		}
 	}
-	e.UpgradedFrom = 0
+	e.UpgradedFrom, e.WasNonStrict = 0, e.Rules.IsNonStrict()
 	e.useRules(cluster.New(&next), stored.Billing)
 	e.noteSpecLevel()
 }

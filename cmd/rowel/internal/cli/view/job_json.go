@@ -73,6 +73,8 @@ type placementOutput struct {
 	Node      string `json:"node"`       // node name
 	CPUs      uint32 `json:"cpus"`       // allocated CPUs
 	MemoryMiB uint64 `json:"memory_mib"` // allocated memory
+
+	MemoryShareMiB uint64 `json:"memory_share_mib,omitempty"` // memory reserved for a job that requests none
 }
 
 // ToJobs converts job records to their JSON form. The result is never nil.
@@ -98,7 +100,7 @@ func ToJob(j *core.Job, now time.Time) Job {
 		failureOutput: toFailureOutput(j),
 	}
 	for _, p := range j.Placements {
-		out.Nodes = append(out.Nodes, placementOutput{Node: p.Node, CPUs: p.CPUs, MemoryMiB: p.MemoryMiB})
+		out.Nodes = append(out.Nodes, placementOutput{Node: p.Node, CPUs: p.CPUs, MemoryMiB: p.MemoryMiB, MemoryShareMiB: p.MemoryShareMiB})
 	}
 	if s.TimeLimit != core.Unlimited {
 		out.TimeLimitSeconds = new(int64(s.TimeLimit / time.Second))

@@ -134,7 +134,7 @@ func jobResources(j *slurmjob.Job, details jobAssignments, singleTRES bool) reco
 		},
 		{"TRES", total.Format(units)}, // before Slurm 23.02, which has the next two instead
 		{"ReqTRES", when(!singleTRES, slurmfmt.Requested(j.Job).Format(units))},
-		{"AllocTRES", when(!singleTRES, orNull(slurmfmt.Allocated(j.Job).Format(units)))},
+		{"AllocTRES", when(!singleTRES, orNull(slurmfmt.Reserved(j.Job).Format(units)))},
 		{
 			"Socks/Node", star(on.Layout.Sockets),
 			"NtasksPerN:B:S:C", fmt.Sprintf("%d:0:%s:*", on.TasksPerNode, star(on.Layout.TasksPerSocket)), "CoreSpec", "*",

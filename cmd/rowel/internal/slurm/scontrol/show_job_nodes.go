@@ -54,7 +54,7 @@ func (all jobAssignments) nodeLine(job core.JobID, p core.Placement) []any {
 		}
 		gres = append(gres, text)
 	}
-	return []any{"  Nodes", p.Node, "CPU_IDs", foldNumbers(a.GetCpus()), "Mem", p.MemoryMiB, "GRES", join(gres)}
+	return []any{"  Nodes", p.Node, "CPU_IDs", foldNumbers(a.GetCpus()), "Mem", p.MemoryMiB + p.MemoryShareMiB, "GRES", join(gres)}
 }
 
 // foldNumbers returns a list such as 0-3,8.

@@ -40,6 +40,15 @@ func Requested(j *core.Job) TRES {
 	return t
 }
 
+// Reserved is Allocated with the memory share of a job that requests no memory, which accounting leaves out.
+func Reserved(j *core.Job) TRES {
+	t := Allocated(j)
+	for _, p := range j.Placements {
+		t.MemoryMiB += p.MemoryShareMiB
+	}
+	return t
+}
+
 // Allocated returns the total of a job's placements, which is empty before it starts.
 func Allocated(j *core.Job) TRES {
 	var t TRES

@@ -104,7 +104,7 @@ func (j *Job) TRES() slurmfmt.TRES {
 	if len(j.Placements) == 0 {
 		return slurmfmt.Requested(j.Job)
 	}
-	return slurmfmt.Allocated(j.Job)
+	return slurmfmt.Reserved(j.Job)
 }
 
 // MinCPUs returns the number of CPUs that each node needs at least.

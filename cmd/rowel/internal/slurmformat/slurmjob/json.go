@@ -209,13 +209,13 @@ func (j *Job) appendRequest(r row) row {
 }
 
 func (j *Job) appendAllocation(r row) row {
-	total, allocated := j.TRES(), slurmfmt.Allocated(j.Job)
+	total, allocated := j.TRES(), slurmfmt.Reserved(j.Job)
 	var resources any // null without an allocation
 	gres, nodes := []string{}, make([]object, len(j.Placements))
 	for i, p := range j.Placements {
 		nodes[i] = object{
 			"index": i, "name": p.Node, "cpus": object{"count": p.CPUs, "used": 0},
-			"memory": object{"allocated": p.MemoryMiB, "used": 0}, "sockets": []object{},
+			"memory": object{"allocated": p.MemoryMiB + p.MemoryShareMiB, "used": 0}, "sockets": []object{},
 		}
 		if p.Gres != "" {
 			gres = append(gres, string(p.Gres))
