@@ -120,13 +120,16 @@ func TestWaitingStepStartsWhenAnotherEnds(t *testing.T) {
 	})
 }
 
-func TestGrantSelectsTodaysBehaviourInThePreviousRelease(t *testing.T) {
-	inBubble(t, func(f *fixture) {
-		got := f.srun("a", exact(1)).last().GetGrant().GetContext()
-		if !got.GetStrict() || !got.GetReportInterrupt() || !got.GetKillAfterTerm() {
-			t.Errorf("got %v", got)
-		}
-	})
+func TestGrantTellsThePreviousReleaseTheClustersMode(t *testing.T) {
+	for _, strict := range []bool{false, true} {
+		inBubble(t, func(f *fixture) {
+			f.config.Slurm = &wire.SlurmSettings{Strict: strict}
+			got := f.srun("a", exact(1)).last().GetGrant().GetContext()
+			if got.GetStrict() != strict || !got.GetReportInterrupt() || !got.GetKillAfterTerm() {
+				t.Errorf("with strict=%t: got %v", strict, got)
+			}
+		})
+	}
 }
 
 func TestRepeatedRequestStartsOneStep(t *testing.T) {
