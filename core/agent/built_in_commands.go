@@ -13,6 +13,8 @@ import (
 // toolDirs are searched for the program of a built-in command, after the agent's own PATH.
 const toolDirs = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/opt/rocm/bin"
 
+func toolPath() string { return strings.TrimPrefix(os.Getenv("PATH")+":"+toolDirs, ":") }
+
 // maxToolOutput is as much as a check can read in its time. Of a longer kernel log it gets the end, and remembers its earlier findings.
 const maxToolOutput = 8 << 20
 
@@ -29,7 +31,7 @@ func (m *machine) withBuiltInCommands(configured []checkup.Command) []checkup.Co
 		}
 		commands = append(commands, checkup.Command{
 			Name: name, Argv: append([]string{"/usr/bin/env"}, argv...), MaxOutput: maxToolOutput,
-			Env: map[string]string{"PATH": strings.TrimPrefix(os.Getenv("PATH")+":"+toolDirs, ":")},
+			Env: map[string]string{"PATH": toolPath()},
 		})
 	}
 	add("dmesg", "dmesg")

@@ -45,6 +45,7 @@ type machine struct {
 	imexMajor uint32 // of the channels' devices; 0: jobs get none
 	lacks     []string
 	vendors   []string // of the GPUs that were found
+	awaited   []gpu.GPU
 
 	files        *sysfs.Root // used only during detection
 	hybrid       bool        // cores differ in their threads, and the scheduler counts one for each
@@ -72,6 +73,7 @@ func inspect(cfg Config) (*machine, error) {
 	if err := m.inspectIMEX(cfg.Mounts.IMEXChannels); err != nil {
 		return m, err
 	}
+	m.awaited = awaitedGPUs(cfg, m.files) // first, so that AwaitLateDriver notices a driver that loads during the search
 	return m, m.inspectGPUs(cfg.NoGres)
 }
 
@@ -150,10 +152,13 @@ func (m *machine) inspectGPUs(offerNone bool) error {
 	if !offerNone {
 		m.lacks = append(m.lacks, warnings...)
 	}
+	for _, card := range m.awaited {
+		m.lacks = append(m.lacks, fmt.Sprintf("GPU %s cannot be used until its driver is loaded", card.Address))
+	}
 	if gres := m.capacity.Gres; !offerNone && (gres == "" || gres.Count(core.GresShard) > 0 && gres.Count(core.GresGPU) == 0) {
 		m.capacity.Gres = gres.Plus(gpu.Gres(found))
 	}
-	m.devices = gpu.NewInventory(m.capacity.Gres, found, m.GPUVendor)
+	m.devices = gpu.NewInventory(m.capacity.Gres, found, m.GPUVendor, m.awaited...)
 	if !offerNone {
 		var configured gpu.Links
 		if m.GPULinks != nil {
@@ -164,12 +169,13 @@ func (m *machine) inspectGPUs(offerNone bool) error {
 	if m.GPUUUIDs {
 		m.devices.NameByUUID()
 	}
-	m.divideGPUs()
-	m.withdraw(m.devices.Faulty)
-	if m.mustIsolate() && !m.devices.CanIsolate() { // no error of the configuration, so systemd starts the agent again
+	lacksDriver := len(m.awaited) > 0 && int(m.capacity.Gres.Count(core.GresGPU)) > len(found)
+	if m.mustIsolate() && (lacksDriver || !m.devices.CanIsolate()) { // no error of the configuration, so systemd starts the agent again
 		return core.Errorf(core.Unavailable, "agent.isolate_gpus requires the device files of all GPUs (%d offered, %d detected): "+
 			"load the driver", m.capacity.Gres.Count("gpu"), len(found))
 	}
+	m.divideGPUs()
+	m.withdraw(m.devices.Faulty)
 	return nil
 }
 

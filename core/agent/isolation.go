@@ -3,10 +3,12 @@ package agent
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rowelhq/rowel/core"
 	"github.com/rowelhq/rowel/core/agent/cgroup"
+	"github.com/rowelhq/rowel/core/agent/internal/gpu"
 )
 
 func (m *machine) mustIsolate() bool { return m.IsolateGPUs != nil && *m.IsolateGPUs }
@@ -14,7 +16,9 @@ func (m *machine) mustIsolate() bool { return m.IsolateGPUs != nil && *m.Isolate
 // isolate decides whether jobs are kept from each other's GPUs. If they are not, it returns a warning or, where the
 // configuration requires that, an error. owner is as in cgroup.Open.
 func (m *machine) isolate(owner string, hasGroups bool) (lack string, _ error) {
-	if !m.mustIsolate() && m.capacity.Gres.Count(core.GresGPU) == 0 {
+	offersGPUs := m.capacity.Gres.Count(core.GresGPU) > 0
+	awaitsFiles := slices.ContainsFunc(m.awaited, func(card gpu.GPU) bool { return len(card.Files) > 0 })
+	if !m.mustIsolate() && !offersGPUs && !awaitsFiles {
 		return "", nil
 	}
 	var obstacle error
@@ -34,6 +38,8 @@ func (m *machine) isolate(owner string, hasGroups bool) (lack string, _ error) {
 		return "", nil
 	case m.mustIsolate():
 		return "", core.Errorf(core.Invalid, "agent.isolate_gpus cannot be enforced: %w", obstacle)
+	case !offersGPUs:
+		return "", nil
 	}
 	return fmt.Sprintf("a job can open other jobs' GPUs, since isolation is off: %v", obstacle), nil
 }

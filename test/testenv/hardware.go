@@ -76,3 +76,10 @@ func (tree *Tree) KFD(node, location, renderMinor int, moreProperties string) {
 	tree.Write(fmt.Sprintf("sys/class/kfd/kfd/topology/nodes/%d/properties", node), fmt.Sprintf(
 		"cpu_cores_count 0\nsimd_count 152\nlocation_id %d\ndomain 0\ndrm_render_minor %d\n%s", location, renderMinor, moreProperties))
 }
+
+// Unbound adds the card that NVIDIA(minor, ...) describes, as it is before a driver is loaded.
+func (tree *Tree) Unbound(minor int) {
+	dir := fmt.Sprintf("sys/bus/pci/devices/0000:%02x:00.0", 0x10+minor)
+	tree.Write(dir+"/vendor", "0x10de")
+	tree.Write(dir+"/class", "0x030200")
+}

@@ -20,15 +20,16 @@ type Inventory struct {
 	Faulty  core.Gres      // configured GPUs that cannot compute, and are not among Devices
 
 	found   []GPU
+	awaited []GPU
 	matched bool // a GPU's index is its position in found
 }
 
 // NewInventory matches offered GPUs with those that were found. If fewer were found, the offered ones are numbered
 // from 0 and belong to the given vendor, or else to that of the found ones. But beside a faulty GPU, which a
-// number could name, only those that are known to work are offered.
-func NewInventory(offered core.Gres, found []GPU, vendor string) *Inventory {
+// number could name, or an Awaited one, only those that are known to work are offered.
+func NewInventory(offered core.Gres, found []GPU, vendor string, awaited ...GPU) *Inventory {
 	hasFault := slices.ContainsFunc(found, func(g GPU) bool { return g.Fault != "" })
-	v := &Inventory{found: found, matched: hasFault || int(offered.Count("gpu")) <= len(found)}
+	v := &Inventory{found: found, awaited: awaited, matched: hasFault || len(awaited) > 0 || int(offered.Count("gpu")) <= len(found)}
 	next := map[string]uint32{}
 	var gpus []*wire.Device
 	for _, item := range offered.Items() {
@@ -171,7 +172,7 @@ func (v *Inventory) CanIsolate() bool {
 	return v.matched && !slices.ContainsFunc(v.found, func(g GPU) bool { return len(g.Files) == 0 && g.Fault == "" })
 }
 
-// Denied returns the device files of all found GPUs, except those that these devices need.
+// Denied returns the device files of all found and awaited GPUs, except those that these devices need.
 func (v *Inventory) Denied(own []*wire.Device) (files []string) {
 	var needed []string
 	for _, d := range own {
@@ -179,7 +180,7 @@ func (v *Inventory) Denied(own []*wire.Device) (files []string) {
 			needed = append(needed, v.found[d.GetIndex()].Files...)
 		}
 	}
-	for _, gpu := range v.found {
+	for _, gpu := range slices.Concat(v.found, v.awaited) {
 		for _, file := range gpu.Files {
 			if !slices.Contains(needed, file) && !slices.Contains(files, file) {
 				files = append(files, file)

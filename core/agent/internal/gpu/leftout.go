@@ -34,11 +34,20 @@ func ignored(root *sysfs.Root, address, vendor string) (g GPU, reason string) {
 	} else if g.Vendor != "" {
 		return g, `requires agent.gpu_vendor = "` + g.Vendor + `"`
 	}
-	g.Address = address
-	g.Vendor = map[string]string{"0x10de": NVIDIA, "0x1002": AMD, "0x8086": Intel}[root.Read(pciDevices, address, "vendor")]
-	class := root.Read(pciDevices, address, "class") // display controller or accelerator
-	if g.Vendor != "" && strings.HasPrefix(class, "0x03") || g.Vendor == AMD && strings.HasPrefix(class, "0x12") {
+	g.Address, g.Vendor = address, vendorOfGPU(root, address)
+	if g.Vendor != "" {
 		reason = "no compute driver is bound (driver: " + cmp.Or(root.Link(pciDevices, address, "driver"), "none") + ")"
 	}
 	return g, reason
+}
+
+// vendorOfGPU returns the vendor of a PCI device with or without a driver, or "" if it is no GPU.
+func vendorOfGPU(root *sysfs.Root, address string) string {
+	vendor := map[string]string{"0x10de": NVIDIA, "0x1002": AMD, "0x8086": Intel}[root.Read(pciDevices, address, "vendor")]
+	class := root.Read(pciDevices, address, "class")
+	isDisplay, isAccelerator := strings.HasPrefix(class, "0x03"), strings.HasPrefix(class, "0x12")
+	if isDisplay || (isAccelerator && vendor == AMD) {
+		return vendor
+	}
+	return ""
 }

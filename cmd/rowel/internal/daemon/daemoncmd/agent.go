@@ -163,14 +163,40 @@ func openAgent(ctx context.Context, settings *following, version string, logger 
 		}
 		return func(ctx context.Context) error { return settings.serve(ctx, sync, sharedconf.LoginInterval, serve) }, nil
 	}
+	if err := awaitDrivers(ctx, loaded, logger.Named("agent")); err != nil {
+		return nil, agentError(err)
+	}
 	node, err := newAgent(ctx, loaded, version, controllers, false, startSocket(socket), shared, logger, options...)
 	if err != nil {
 		return nil, agentError(err)
 	}
-	serve := func(ctx context.Context) error {
-		return serveWithGrace(ctx, logger, nodeStopGrace, func() error { return node.Run(ctx) })
-	}
+	serve := func(ctx context.Context) error { return serveNode(ctx, node, logger) }
 	return func(ctx context.Context) error { return settings.serve(ctx, nil, 0, serve) }, nil
+}
+
+func awaitDrivers(ctx context.Context, c *config.Config, logger hclog.Logger) error {
+	capacity, err := capacityOf(c)
+	if err != nil {
+		return err
+	}
+	return agent.AwaitDrivers(ctx, agent.Config{Capacity: capacity, NoGres: c.Agent.Gres == "none", Hardware: hardwareOf(c)}, logger)
+}
+
+// serveNode runs a compute node's agent. It returns errRestart once there are GPUs that it has not detected.
+func serveNode(ctx context.Context, node *agent.Agent, logger hclog.Logger) error {
+	serving, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	go func() { // a stop does not wait for it, because a driver's files can hang
+		if node.AwaitLateDriver(serving) {
+			logger.Info("GPU driver loaded, restarting to offer its GPUs")
+			stop(errRestart)
+		}
+	}()
+	err := serveWithGrace(serving, logger, nodeStopGrace, func() error { return node.Run(serving) })
+	if errors.Is(context.Cause(serving), errRestart) {
+		return errRestart
+	}
+	return err
 }
 
 func resetAgent(c *cli.Context) error {

@@ -17,7 +17,8 @@ import (
 	"github.com/rowelhq/rowel/core/wire"
 )
 
-// errRestart ends a daemon that must start again to apply the shared settings, to return from them, or with its enrolled name.
+// errRestart ends a daemon that must start again: to apply the shared settings, to return from them, with its enrolled name,
+// or to detect GPUs.
 var errRestart = errors.New("restarting with other settings")
 
 // following is a daemon's configuration, with the follower of the shared settings if its file asks for one.
