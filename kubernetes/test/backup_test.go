@@ -1,15 +1,19 @@
 package test
 
 import (
+	"crypto/tls"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/rowelhq/rowel/core/pki"
 )
 
 func TestOverlaysKeepTheirVolumesAndSaveBackups(t *testing.T) {
@@ -36,6 +40,7 @@ func saveBackup(t *testing.T, c *cluster) {
 	put(t, keyFile, c.local("backup", "keygen", filepath.Join(c.dir, "rowel-tls", "recovery.pub")))
 	job := of[*batchv1.CronJob](build(t, site))[0].Spec.JobTemplate.Spec.Template.Spec
 	sources := c.sources(&job, "")
+	sources["tls"] = withExpiredCertificate(t, sources["tls"])
 	if err := os.Mkdir(sources["backups"], 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -70,6 +75,30 @@ func saveBackup(t *testing.T, c *cluster) {
 			t.Fatal(err)
 		}
 	}
+}
+
+// withExpiredCertificate returns a copy of the Secret rowel-tls as it is after a year, when rowel-0 uses a renewal.
+func withExpiredCertificate(t *testing.T, secret string) string {
+	t.Helper()
+	old := secret + "-expired"
+	if err := os.CopyFS(old, os.DirFS(secret)); err != nil {
+		t.Fatal(err)
+	}
+	authority, err := pki.OpenAuthority(filepath.Join(old, "ca.pem"), filepath.Join(old, "ca.key"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	pair, err := tls.LoadX509KeyPair(filepath.Join(old, "rowel-0.pem"), filepath.Join(old, "rowel-0.key"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	expired, err := authority.Renew(pair.Leaf, pki.MinLifetime, time.Now().Add(-time.Minute))
+	if err != nil {
+		t.Fatal(err)
+	}
+	put(t, filepath.Join(old, "rowel-0.pem"), expired)
+	readable(t, old)
+	return old
 }
 
 func (c *cluster) socketOf(p *pod) string {

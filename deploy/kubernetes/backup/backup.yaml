@@ -37,7 +37,8 @@ spec:
           initContainers:
             - name: login
               image: rowel
-              args: [login, "rowel-client:6817", --ca, /etc/rowel-tls/ca.pem, --cert, /etc/rowel-tls/rowel-0.pem, --key, /etc/rowel-tls/rowel-0.key]
+              # rowel-0 is named because login takes the renewals of its certificate from it: they never reach the Secret.
+              args: [login, "rowel-client:6817,rowel-0.rowel:6817", --ca, /etc/rowel-tls/ca.pem, --cert, /etc/rowel-tls/rowel-0.pem, --key, /etc/rowel-tls/rowel-0.key]
               env: &env
                 - name: ROWEL_LOGIN # it has only the paths of the certificate and its key
                   value: /var/backups/rowel/login.json

@@ -52,6 +52,9 @@ func runLogin(c *cli.Context) error {
 	if err := readCredentials(c, l); err != nil {
 		return err
 	}
+	if err := useRenewal(c.Context, l); err != nil {
+		return err
+	}
 	options, err := l.Options()
 	if err != nil {
 		return err
