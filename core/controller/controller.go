@@ -191,6 +191,7 @@ func (c *Controller) Run(ctx context.Context) error {
 	parts.AddTask("mending", c.repairHistory)
 	parts.AddTask("predecessors", lineage{c}.follow)
 	parts.AddTask("imports", func(ctx context.Context) error { return c.history.CopyImports(ctx, c.importSources) })
+	parts.AddTask("removed data", c.deleteRemovedData)
 	parts.AddTask("retention", c.pruneHistory)
 	parts.AddTask("unsent mail", c.collectMail)
 	parts.AddTask("api", func(ctx context.Context) error {

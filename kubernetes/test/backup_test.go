@@ -115,4 +115,8 @@ func returnAfterRemoval(t *testing.T, c *cluster) {
 	})
 	c.until("three controllers vote", func() bool { return strings.Count(c.rowel("member", "list"), " voter ") == 2 })
 	c.untilReady(3)
+	c.until("the old data is deleted", func() bool {
+		kept, _ := filepath.Glob(filepath.Join(c.dir, "data-"+removed.name, "removed-*"))
+		return len(kept) == 0
+	})
 }
