@@ -90,8 +90,8 @@ func (s BackupStatus) Warnings(now time.Time) (warnings []string) {
 		warnings = append(warnings, fmt.Sprintf("backup failed on %s at %s: %s", s.FailedOn, date(s.FailedAt), s.Failure))
 	}
 	if overdue && !s.SavedAt.IsZero() {
-		warnings = append(warnings, fmt.Sprintf(`backup overdue: the last one was saved at %s, and one is expected every %v; `+
-			`see "systemctl status rowel-backup"`, date(s.SavedAt), Duration(s.Interval)))
+		warnings = append(warnings, fmt.Sprintf("backup overdue: the last one was saved at %s, and one is expected every %v; "+
+			"check the schedule and the log of rowel-backup (systemd unit or CronJob)", date(s.SavedAt), Duration(s.Interval)))
 	}
 	if s.Lacks != "" && now.Sub(s.LackedAt) <= max(lackingLife, overdueIntervals*interval) {
 		warnings = append(warnings, fmt.Sprintf("backup incomplete: the one of %s at %s lacks %s; a rebuild needs these files. "+

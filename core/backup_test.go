@@ -52,3 +52,11 @@ func TestBackupWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestOverdueWarningSuitsSystemdAndKubernetes(t *testing.T) {
+	saved := time.Unix(1_800_000_000, 0)
+	warning := strings.Join(BackupStatus{Interval: time.Hour, SavedAt: saved}.Warnings(saved.Add(3*time.Hour)), "")
+	if !strings.Contains(warning, "rowel-backup") || strings.Contains(warning, "systemctl") {
+		t.Errorf("got %q", warning)
+	}
+}
