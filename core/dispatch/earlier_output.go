@@ -37,15 +37,17 @@ func earlierOutput(view *state.View, job *core.Job, payload *core.Payload) *wire
 }
 
 // isShared reports whether another job has written to one of a job's files since its last attempt began. Of finished
-// jobs it knows those that the state still has. The node finds out whether the file is another user's.
+// jobs it knows those that the state still has.
 func isShared(view *state.View, job *core.Job, name, path string) bool {
 	if job.ArrayID != 0 { // without a search, since all its elements may be requeued at once
 		sibling := *job
-		sibling.ArrayIndex++
-		return pattern.JobFile(name, &sibling, job.BatchHost()) == path
+		sibling.ArrayIndex += 10 // %b has only the last digit
+		hasSiblings := job.Spec.Array == nil || job.Spec.Array.Indices.Len() > 1
+		return hasSiblings && pattern.JobFile(name, &sibling, job.BatchHost()) == path
 	}
 	writes := func(other *core.Job) bool {
-		if other.ID == job.ID || other.Spec.UID != job.Spec.UID || other.StartedAt.IsZero() || other.WholeID() == job.WholeID() {
+		hasRun := !other.StartedAt.IsZero() && other.Reason != core.ReasonJobLaunchFailure // as one that may not write there
+		if other.ID == job.ID || other.WholeID() == job.WholeID() || !hasRun {
 			return false
 		}
 		return pattern.StreamFile(other, false) == path || pattern.StreamFile(other, true) == path

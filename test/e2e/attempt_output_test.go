@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/rowelhq/rowel/core"
@@ -72,5 +73,22 @@ func TestRerunLeavesAFileWhereItIsIfItIsSharedOrHasAnOpenMode(t *testing.T) {
 		if got := c.contents(name); got != test.want || len(hidden) > 0 {
 			t.Errorf("%s: got %q and the files %q, want %q", name, got, hidden, test.want)
 		}
+	}
+}
+
+func TestFollowingPrintsEachAttemptOnce(t *testing.T) {
+	testenv.Slow(t)
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.addAgent("n1", 4)
+	id := c.sbatch(printsAttempt, "--output=out", "--error=/dev/null")
+	var printed string
+	var following sync.WaitGroup
+	following.Go(func() { printed, _, _ = cli(t, c, "", "logs", "--follow", "--stream=stdout", id.String()) })
+	c.requeueTwice(id)
+	following.Wait()
+	// The command may begin after the first attempt.
+	if !strings.HasSuffix("out 0\nout 1\nout 2\n", printed) || printed == "" {
+		t.Errorf("got %q", printed)
 	}
 }

@@ -64,26 +64,72 @@ func (j *job) moveEarlierOutput(acc account, path string) error {
 	return nil
 }
 
-// replaceFile renames a file, and creates an empty one with its name, mode and group. After an error nothing has changed.
+// replaceFile renames a file, and creates an empty one with its name and permissions. After an error nothing has changed.
 func replaceFile(dir int, name, hidden string, file *unix.Stat_t) error {
-	// NFS has no RENAME_NOREPLACE. A hidden name is taken only if job IDs were reused.
-	for unix.Fstatat(dir, hidden, new(unix.Stat_t), unix.AT_SYMLINK_NOFOLLOW) == nil {
-		hidden += "~"
+	hidden, err := claimName(dir, hidden, file.Size)
+	if err != nil {
+		return err
 	}
 	if err := unix.Renameat(dir, name, dir, hidden); err != nil {
-		return os.NewSyscallError("rename", err)
+		return errors.Join(os.NewSyscallError("rename", err), unix.Unlinkat(dir, hidden, 0))
 	}
 	empty, err := openAt(dir, name, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL, 0o600)
 	if errors.Is(err, unix.EEXIST) {
 		return nil
 	}
-	if err != nil { // the directory or the quota is full
+	if err != nil {
 		return errors.Join(os.NewSyscallError("create", err), unix.Renameat(dir, hidden, dir, name))
 	}
-	mode := file.Mode & 0o666
-	if unix.Fchown(empty, -1, int(file.Gid)) != nil {
-		mode &^= 0o060 // it would be another group's
-	}
-	_ = unix.Fchmod(empty, mode) // some file systems have no modes
+	copyPermissions(empty, fmt.Sprintf("/proc/self/fd/%d/%s", dir, hidden), file)
 	return unix.Close(empty)
+}
+
+// claimName creates a file with an unused name, since NFS has no RENAME_NOREPLACE. It fails if there is no room for so many
+// bytes: the rerun will write at least as much as the attempt that is kept.
+func claimName(dir int, name string, bytes int64) (string, error) {
+	file, err := openAt(dir, name, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL, 0o600)
+	if errors.Is(err, unix.EEXIST) { // job IDs were reused
+		return claimName(dir, name+"~", bytes)
+	}
+	if err != nil {
+		return "", os.NewSyscallError("create", err)
+	}
+	if err := errors.Join(checkRoom(file, bytes), unix.Close(file)); err != nil {
+		return "", errors.Join(err, unix.Unlinkat(dir, name, 0))
+	}
+	return name, nil
+}
+
+// checkRoom reserves the bytes, which obeys quotas. Where that is not supported, as in NFS 3, only free space counts.
+func checkRoom(file int, bytes int64) error {
+	err := unix.Fallocate(file, 0, 0, bytes)
+	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
+		return err
+	}
+	var disk unix.Statfs_t
+	if err != nil && unix.Fstatfs(file, &disk) == nil && disk.Blocks > 0 && disk.Bavail*uint64(disk.Bsize) < uint64(bytes) {
+		return unix.ENOSPC
+	}
+	return nil
+}
+
+// copyPermissions gives a new file of mode 0600 the group, mode and ACL of another. It stays private if it cannot have the same
+// group or ACL, because the mode would then admit other users.
+func copyPermissions(to int, from string, file *unix.Stat_t) {
+	const maxAttributeBytes = 64 << 10
+	if unix.Fchown(to, -1, int(file.Gid)) != nil {
+		return
+	}
+	_ = unix.Fremovexattr(to, "system.posix_acl_access") // the directory may have given it one
+	acl := make([]byte, maxAttributeBytes)
+	for _, name := range []string{"system.posix_acl_access", "system.nfs4_acl"} {
+		size, err := unix.Lgetxattr(from, name, acl)
+		if err == nil {
+			_ = unix.Fsetxattr(to, name, acl[:size], 0) // this sets the mode too
+		}
+		if !errors.Is(err, unix.ENODATA) && !errors.Is(err, unix.EOPNOTSUPP) {
+			return
+		}
+	}
+	_ = unix.Fchmod(to, file.Mode&0o666) // some file systems have no modes
 }

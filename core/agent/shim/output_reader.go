@@ -62,8 +62,11 @@ func (r *outputReader) next(complete bool) (*wire.OutputChunk, error) {
 // open leaves file nil if the job has not created it yet.
 func (r *outputReader) open(complete bool) error {
 	job, path := r.job.DisplayID(), r.output.Path
+	_, isOpened := r.output.spool.Opened(r.output.attempt, r.output.file.stream) // first: the shim may open it meanwhile
 	file, err := r.output.Open()
 	switch {
+	case err == nil && !complete && !isOpened && r.isOfEarlierAttempt(file):
+		return file.Close()
 	case err == nil:
 		r.file = file
 		return r.findStart()
@@ -78,6 +81,15 @@ func (r *outputReader) open(complete bool) error {
 		return fmt.Errorf("output of job %s not found at %s: the job did not run here, or the file was removed", job, path)
 	}
 	return nil
+}
+
+// isOfEarlierAttempt reports whether a rerun that has not noted a file can still move or truncate it.
+func (r *outputReader) isOfEarlierAttempt(file *os.File) bool {
+	if r.output.Spooled() || r.job.Attempt <= 1 || r.job.Spec.On().Append {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.ModTime().Before(r.output.startedAt.Add(clockTolerance))
 }
 
 func (r *outputReader) findStart() error {
