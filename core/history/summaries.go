@@ -62,7 +62,9 @@ func (s span) mayMatch(f *Filter) bool {
 func summaryOf(record *core.Job) *core.Job {
 	job, spec, on := *record, *record.Spec, record.Spec.On()
 	spec.Comment, spec.WorkDir, spec.Output, spec.Error, spec.Origin, spec.Terms = "", "", "", "", nil, nil
-	kept := core.Terms{Licenses: on.Licenses, Reservation: on.Reservation, HetOffset: on.HetOffset, HetSize: on.HetSize}
+	kept := core.Terms{
+		Licenses: on.Licenses, Reservation: on.Reservation, WCKey: on.WCKey, HetOffset: on.HetOffset, HetSize: on.HetSize,
+	}
 	if !kept.Empty() {
 		spec.Terms = &kept
 	}
