@@ -23,6 +23,9 @@ var Creator = Owner{UID: -1, GID: -1}
 
 // ReplaceOwnedFile is ReplaceFile for a file that never has another owner.
 func ReplaceOwnedFile(path string, contents []byte, mode os.FileMode, owner Owner) error {
+	if filepath.Dir(path) == "/dev" { // root would replace /dev/stdout for the whole machine
+		return &ExitError{Code: core.ExitCannotOpen, Err: fmt.Errorf("write %s: it is a device: give a regular file", path)}
+	}
 	// renameio.WriteFile would keep the mode of an existing file, which may be too open for a key.
 	file, err := renameio.NewPendingFile(path,
 		renameio.WithTempDir(filepath.Dir(path)), renameio.WithStaticPermissions(mode))

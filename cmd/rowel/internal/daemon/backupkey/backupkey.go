@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -81,6 +82,7 @@ func Recipients(keys []string) (recipients []age.Recipient, _ error) {
 // Keys implements api.BackupKeys. It reads its files at each call, so a new recovery key needs no restart.
 type Keys struct {
 	publicKeyFile, ownKeyFile string
+	usedMark                  string // a file that exists once a backup was encrypted
 	log                       hclog.Logger
 
 	creating sync.Mutex // so that two first backups agree on the key
@@ -88,7 +90,10 @@ type Keys struct {
 
 // Open returns the keys of a controller. It reads no file yet.
 func Open(c *config.Config, log hclog.Logger) *Keys {
-	return &Keys{publicKeyFile: PublicKeyFile(c, c.JoinDir), ownKeyFile: filepath.Join(c.DataDir, ownKeyName), log: log}
+	return &Keys{
+		publicKeyFile: PublicKeyFile(c, c.JoinDir), ownKeyFile: filepath.Join(c.DataDir, ownKeyName),
+		usedMark: filepath.Join(c.DataDir, "backups-are-encrypted"), log: log,
+	}
 }
 
 // Public returns the public keys. A recovery key that cannot be read is an error, since the backup would be unencrypted.
@@ -100,10 +105,17 @@ func (k *Keys) Public() (*wire.ListBackupKeysResponse, error) {
 	if k.publicKeyFile != "" {
 		var err error
 		answer.RecoveryKeys, err = ReadPublicKeys(k.publicKeyFile)
-		if errors.Is(err, fs.ErrNotExist) {
+		_, notUsed := os.Stat(k.usedMark)
+		switch {
+		case errors.Is(err, fs.ErrNotExist) && notUsed != nil:
 			answer.Warning = "the controller has no recovery key in " + k.publicKeyFile
-		} else if err != nil {
+		case errors.Is(err, fs.ErrNotExist):
+			return nil, core.Errorf(core.Conflict, "the controller's recovery key %s is missing, and earlier backups were encrypted: "+
+				"restore it, or delete %s to save without encryption", k.publicKeyFile, k.usedMark)
+		case err != nil:
 			return nil, core.Errorf(core.Conflict, "the controller cannot read the recovery key: %v", err)
+		case notUsed != nil:
+			_ = os.WriteFile(k.usedMark, nil, 0o600) // a full disk must not prevent a backup
 		}
 	}
 	own, err := k.readOrCreateOwn()

@@ -79,8 +79,8 @@ type fileDestination struct {
 
 // newFileDestination creates a temporary file with mode 0600 beside path.
 func newFileDestination(path string, reserve bool) (*fileDestination, error) {
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is not a regular file: give - for standard output", path)
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() { // the rename would replace a link
+		return nil, fmt.Errorf("%s is not a regular file: give the target of a link, or - for standard output", path)
 	}
 	file, err := renameio.NewPendingFile(path, renameio.WithTempDir(filepath.Dir(path)))
 	if err != nil {

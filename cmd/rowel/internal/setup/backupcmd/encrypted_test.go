@@ -3,6 +3,7 @@ package backupcmd
 import (
 	"archive/zip"
 	"bytes"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -202,4 +203,28 @@ func TestKeepDeletesOnlyOlderBackupsAndOnlyAfterASave(t *testing.T) {
 		t.Fatalf("the directory has %q", got)
 	}
 	prints(t, c, ".*Checksum +valid.*", "inspect", filepath.Join(dir, names()[0]))
+}
+
+func TestSaveFailsIfTheRecoveryKeyIsGone(t *testing.T) {
+	c, publicKeyFile := clusterWithKeyFile(t)
+	prints(t, c, ".*", "keygen", publicKeyFile)
+	prints(t, c, "Saved .*", "save", filepath.Join(c.Dir, "first"))
+	if err := os.Remove(publicKeyFile); err != nil {
+		t.Fatal(err)
+	}
+	if result := c.Execute(Backup(), "", "save", "-"); core.KindOf(result.Err) != core.Conflict {
+		t.Errorf("a save without the key gives %v", result.Err)
+	}
+}
+
+func TestSaveReplacesNoLink(t *testing.T) {
+	c, _ := clusterWithKeyFile(t)
+	link, target := filepath.Join(c.Dir, "latest"), filepath.Join(c.Dir, "target")
+	if err := errors.Join(os.WriteFile(target, nil, 0o600), os.Symlink(target, link)); err != nil {
+		t.Fatal(err)
+	}
+	result := c.Execute(Backup(), "", "save", link)
+	if _, err := os.Readlink(link); err != nil || result.Err == nil {
+		t.Errorf("the save gives %v, and the link %v", result.Err, err)
+	}
 }
