@@ -2,9 +2,9 @@ package history
 
 import (
 	"bytes"
-	"regexp"
 	"strings"
 
+	"github.com/rowelhq/rowel/core/secret"
 	"github.com/rowelhq/rowel/core/wire"
 )
 
@@ -18,31 +18,6 @@ const (
 	maxRerunEnvironment = 128 << 10
 )
 
-var (
-	secretName = regexp.MustCompile(`(?i)TOKEN($|[^SI])|SECRET|PASSW|PASSPHRASE|CREDENTIAL|COOKIE|(^|_)(PASS|PW|PAT|JWT|AUTH|DSN)(_|$)|_PWD$|KEY(_|$)`)
-
-	// userInfo matches a URL with a user or a password, and a PEM block.
-	userInfo = regexp.MustCompile(`://[^/\s]+@|-----BEGIN`)
-
-	// A token is a long run of letters and digits that has both.
-	longRun = regexp.MustCompile(`[A-Za-z0-9]{20,}|[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}`)
-)
-
-func maybeSecret(name, value string) bool {
-	if secretName.MatchString(name) || userInfo.MatchString(value) {
-		return true
-	}
-	if strings.HasPrefix(value, "/") || strings.HasSuffix(name, "PATH") { // package managers put hashes in paths
-		return false
-	}
-	for _, run := range longRun.FindAllString(value, -1) {
-		if strings.ContainsAny(run, "0123456789") || run != strings.ToLower(run) {
-			return true
-		}
-	}
-	return false
-}
-
 // RerunEnvironment returns the text that stands for the environment of a failed job.
 func RerunEnvironment(environment []string) []byte {
 	var kept []byte
@@ -51,7 +26,7 @@ func RerunEnvironment(environment []string) []byte {
 		name, value, _ := strings.Cut(variable, "=")
 		tooLarge := len(variable) > maxRerunVariable || len(kept)+len(variable) > maxRerunEnvironment
 		switch {
-		case !tooLarge && !maybeSecret(name, value):
+		case !tooLarge && !secret.Likely(name, value):
 			kept = append(append(kept, variable...), '\n')
 		case len(omitted)+len(name) < maxRerunVariable:
 			omitted = append(append(omitted, ' '), strings.Join(strings.Fields(name), "_")...)

@@ -17,10 +17,12 @@ func TestARerunKeepsSettingsAndNamesSecrets(t *testing.T) {
 	kept := []string{
 		"LR=3e-4", "CONFIG=big.yaml", "PATH=/opt/spack/python-3.11-x5k2abcdefghij0123456789/bin:/usr/bin", "PWD=/home/ann",
 		"CONDA_DEFAULT_ENV=train", "MAX_TOKENS=4096", "TOKENIZERS_PARALLELISM=false", "URL=https://example.org/a@b",
+		"ROWEL_EXPORT_ENV=ALL,HF_TOKEN,LR=3e-4",
 	}
 	secrets := []string{
 		"HF_TOKEN=x", "AWS_SECRET_ACCESS_KEY=x", "WANDB_API_KEY=x", "PGPASSWORD=x", "MYSQL_PWD=x", "SLURM_JWT=x",
 		"PROXY=http://ann:x@proxy", "GH=ghp_0123456789abcdefghijABCDEF", "CERT=-----BEGIN PRIVATE", "BIG=" + strings.Repeat("x ", 9000),
+		"ROWEL_EXPORT_ENV=ALL,HF_TOKEN=x", "SLURM_EXPORT_ENV=PGPASSWORD=x", "SBATCH_EXPORT=A=1,API_KEY=x",
 	}
 	got := forRerun(true, slices.Concat(secrets, kept)...)
 	var names []string

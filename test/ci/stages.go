@@ -78,7 +78,7 @@ func stages(commit string) []stage {
 			race("agent", "agent"),
 			race("api", "api", "dispatch", "lobby", "oidc", "pki"),
 			race("controller", "controller", "health", "mail", "internal"),
-			race("history", "history", "state", "buildinfo", "inputfile"),
+			race("history", "history", "state", "buildinfo", "inputfile", "secret"),
 			race("plugins", "plugin", "activation", "scheduler", "shadow", "recording", "simulation"),
 		}},
 		{name: "test-timed", lane: alone},

@@ -31,7 +31,7 @@ var parts = []part{
 		"core/agent/pattern": 2, "core/agent": 5,
 	}},
 	{"Controller services", map[string]int{
-		"core/config": 2, "core/oidc": 2, "core/pki": 2,
+		"core/config": 2, "core/oidc": 2, "core/pki": 2, "core/secret": 0,
 		"core/api/internal/rpc": 3, "core/internal/diagnose": 3, "core/internal/rollout": 3,
 		"core/api/client":     4,
 		"core/internal/admit": 5, "core/internal/pacing": 5,

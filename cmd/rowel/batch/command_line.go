@@ -8,6 +8,7 @@ import (
 
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/shellwords"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/secret"
 )
 
 // CommandLine is the command that submits a job, without its script's #SBATCH lines. Its text has the long name of
@@ -55,6 +56,7 @@ func (l CommandLine) recorded() string {
 	if l.Program == "" {
 		return ""
 	}
+	l = l.redacted()
 	text := l.String()
 	if len(text) > maxWrappedLine {
 		text = l.Without("wrap").String()
@@ -63,6 +65,22 @@ func (l CommandLine) recorded() string {
 		return ""
 	}
 	return text
+}
+
+// redacted returns the line without the values that --export gives to likely secrets. The history keeps a line for longer
+// than an environment. The names stay, so a rerun takes the values from the environment while that is stored.
+func (l CommandLine) redacted() CommandLine {
+	rest := CommandLine{Program: l.Program}
+	for _, part := range l.Parts {
+		settings := slices.Clone(part.Settings)
+		for i, s := range settings {
+			if s.Option.Name == "export" {
+				settings[i].Value = secret.RedactExport(s.Value)
+			}
+		}
+		rest.Add(l.Program, settings, part.Operands)
+	}
+	return rest
 }
 
 // Without returns the line without the options of these names.

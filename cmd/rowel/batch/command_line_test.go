@@ -38,3 +38,18 @@ func TestLongCommandLinesAreShortenedOrNotRecorded(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordedLineHasNoValueOfASecretVariable(t *testing.T) {
+	for text, want := range map[string]string{
+		"sbatch --export=ALL,HF_TOKEN=x,LR=3e-4 run.sh":       "sbatch --export=ALL,HF_TOKEN,LR=3e-4 run.sh",
+		`sbatch --export='PGPASSWORD="a,b c",N=1' run.sh`:     "sbatch --export=PGPASSWORD,N=1 run.sh",
+		"sbatch --hold : --export=DB=pg://ann:x@db/db run.sh": "sbatch --hold : --export=DB run.sh",
+		"sbatch --comment=TOKEN=x --export=NONE run.sh":       "sbatch --comment=TOKEN=x --export=NONE run.sh",
+	} {
+		line, err := ParseCommandLine(text)
+		given := line.String()
+		if got := line.recorded(); err != nil || got != want || line.String() != given {
+			t.Errorf("%s: recorded %s, and left %s: %v", text, got, line, err)
+		}
+	}
+}

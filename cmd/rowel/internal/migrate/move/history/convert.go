@@ -14,6 +14,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmattr"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/slurmformat/slurmfmt"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/secret"
 )
 
 // The fields of sacct that become fields of a record, and those that are kept as its columns.
@@ -47,11 +48,30 @@ const requeuedBySlurm = "slurm"
 func (r row) columns(names []string) []byte {
 	columns := make([]byte, 0, 1024)
 	for _, name := range names {
-		if i, known := r.at[name]; known {
-			columns = core.AppendColumn(columns, name, r.cells[i])
+		i, known := r.at[name]
+		if !known {
+			continue
 		}
+		value := r.cells[i]
+		if name == "SubmitLine" {
+			value = redactLine(value)
+		}
+		columns = core.AppendColumn(columns, name, value)
 	}
 	return columns
+}
+
+// redactLine removes the values that --export gives to likely secrets. Slurm records no quotes, so the list ends at a space.
+func redactLine(line string) string {
+	words := strings.Split(line, " ")
+	for i, word := range words {
+		if list, found := strings.CutPrefix(word, "--export="); found {
+			words[i] = "--export=" + secret.RedactExport(list)
+		} else if i > 0 && words[i-1] == "--export" {
+			words[i] = secret.RedactExport(word)
+		}
+	}
+	return strings.Join(words, " ")
 }
 
 // number returns the number that a cell begins with, or 0.
