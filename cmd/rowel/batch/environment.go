@@ -53,8 +53,8 @@ func setsFlag(value string) bool {
 	return value == "" || value == "yes" || positive
 }
 
-// environment chooses the variables to pass on to the job. Notes name those that cannot
-// be, because they are not text.
+// environment chooses the variables to pass on to the job. One that is not text cannot be passed on: that is an error if
+// --export names it, and otherwise a note.
 func (r *Request) environment(by Submitter) (variables, notes []string, err error) {
 	current := variableMap(by.Environment)
 	if !r.step {
@@ -82,6 +82,9 @@ func (r *Request) environment(by Submitter) (variables, notes []string, err erro
 	notes = r.completeContainer(chosen)
 	for name, value := range chosen {
 		if !utf8.ValidString(name) || !utf8.ValidString(value) {
+			if r.exportsByName(name) {
+				return nil, nil, fmt.Errorf("--export: variable %.80q is not valid UTF-8: pass its value in a file, or encode it", name)
+			}
 			notes = append(notes, fmt.Sprintf("environment variable %q is not valid UTF-8: the job runs without it", name))
 			continue
 		}
@@ -90,6 +93,12 @@ func (r *Request) environment(by Submitter) (variables, notes []string, err erro
 	slices.Sort(variables)
 	slices.Sort(notes)
 	return variables, append(notes, r.warnings...), nil
+}
+
+// exportsByName reports whether --export lists a variable.
+func (r *Request) exportsByName(name string) bool {
+	items, _ := splitExport(r.export) // an invalid list names none
+	return slices.ContainsFunc(items, func(item string) bool { return item == name || strings.HasPrefix(item, name+"=") })
 }
 
 // exported chooses as sbatch --export does: "ALL", "NONE" (what a login would set), or a

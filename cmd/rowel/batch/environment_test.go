@@ -73,6 +73,15 @@ func TestVariablesThatAreNotTextAreLeftOutAndTold(t *testing.T) {
 	}
 }
 
+func TestANamedVariableThatIsNotTextIsRefused(t *testing.T) {
+	for export, refused := range map[string]bool{"BAD": true, "ALL,BAD": true, "ALL,NEW=\xff": true, "ALL,NEW=1": false} {
+		_, _, err := apply(t, "--export="+export).environment(Submitter{Environment: []string{"BAD=\xff"}})
+		if (err != nil) != refused {
+			t.Errorf("--export=%q: %v", export, err)
+		}
+	}
+}
+
 func TestAnExportFileReplacesTheEnvironment(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "variables")
 	if err := os.WriteFile(file, []byte("A=two\nlines\x00B=2\x00"), 0o600); err != nil {
