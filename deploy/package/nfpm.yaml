@@ -45,6 +45,7 @@ contents:
   - {src: deploy/systemd/*.timer, dst: /usr/lib/systemd/system/, file_info: *file}
   - {src: deploy/systemd/mount.d/rowel.conf, dst: /usr/lib/systemd/system/mount.d/rowel.conf, file_info: *file}
   - {src: deploy/systemd/logind.conf.d/10-rowel.conf, dst: /usr/lib/systemd/logind.conf.d/10-rowel.conf, file_info: *file}
+  - {src: deploy/systemd/tmpfiles.d/rowel.conf, dst: /usr/lib/tmpfiles.d/rowel.conf, file_info: *file}
   - {src: deploy/systemd/sudo.conf, dst: /usr/share/rowel/sudo.conf, file_info: *file}
   - {src: deploy/package/apparmor, dst: /usr/share/rowel/apparmor, file_info: *file}
   - {src: deploy/package/config.hcl, dst: /etc/rowel/config.hcl, type: config|noreplace, file_info: *file}

@@ -45,6 +45,19 @@ func packages(t *testing.T, m *machine) {
 	m.sh(t, "ls /var/backups/rowel/*.backup; ! find /etc/systemd /usr/share/doc -name rowel-backup.timer -o -name rowel | grep .")
 }
 
+// tmpfilesCleaning runs systemd's cleaner within a job, with an age that every file has reached.
+func tmpfilesCleaning(t *testing.T, m *machine) {
+	m.write(t, "/etc/tmpfiles.d/tmp.conf", "d /var/tmp 1777 root root 0\n")
+	defer m.sh(t, "rm /etc/tmpfiles.d/tmp.conf")
+	m.program(t, "clean", `cd /var/tmp
+		kept="$SLURM_TMPDIR rowel-containers-4711/n1/a/layer rowel-images-4711 rowel-private-1-A/0"
+		for dir in $kept other; do mkdir -p $dir; touch $dir/file; done
+		systemd-tmpfiles --clean --prefix=/var/tmp
+		for dir in $kept; do ls $dir/file; done
+		test ! -e other/file; rm -r rowel-*-4711 rowel-private-1-A`)
+	m.sh(t, "rowel run -- ./clean")
+}
+
 func dailyBackup(t *testing.T, m *machine) {
 	const (
 		dropIn = "/etc/systemd/system/rowel-backup.service.d/override.conf"

@@ -33,6 +33,7 @@ func TestSingleMachine(t *testing.T) {
 		{"operating plugins", operatingPlugins},
 		{"backup", backup},
 		{"daily backup", dailyBackup},
+		{"tmpfiles", tmpfilesCleaning},
 		{"packages", packages}, // it removes them
 	} {
 		t.Run(part.name, func(t *testing.T) {
