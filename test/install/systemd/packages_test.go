@@ -63,6 +63,7 @@ func dailyBackup(t *testing.T, m *machine) {
 		dropIn = "/etc/systemd/system/rowel-backup.service.d/override.conf"
 		start  = "systemctl daemon-reload; systemctl reset-failed; systemctl start rowel-backup\n"
 	)
+	m.sh(t, "systemctl is-active rowel-backup.timer") // no command of the installation has named it
 	m.sh(t, start+"cd /var/backups/rowel; rowel backup inspect *; stat -c '%a %U' . *", "700 root\n600 root\n")
 	m.sh(t, "cd /var/backups/rowel; rm *; touch daily-2020-01-0{1..9}T020000Z.backup by-hand.backup; ls >~/backups")
 

@@ -285,7 +285,7 @@ func (h *testHost) state(others ...*testHost) (lines []string) {
 	files := pki.Files{CA: h.path("tls/ca.pem"), Cert: h.path("tls/own.pem"), Key: h.path("tls/own.key"), State: h.t.TempDir()}
 	_, err := pki.Open(files, "", h.name, pki.Controller, pki.Agent)
 	lines = append(lines, fmt.Sprint("valid certificate: ", err == nil))
-	for _, unit := range []string{controllerUnit, agentUnit, "rowel-backup.timer"} {
+	for _, unit := range []string{controllerUnit, agentUnit} {
 		isCurrent := h.runs(unit) && h.daemons[unit].files == h.daemonFiles()
 		lines = append(lines, fmt.Sprintf("%s: enabled %t, runs with the present files %t", unit, h.enabled[unit], isCurrent))
 	}

@@ -42,7 +42,7 @@ func (m *Machine) start(ctx context.Context) error {
 		if err := m.checkPortsFree(ctx, next); err != nil {
 			return err
 		}
-		units = append(units, controllerUnit, "rowel-backup.timer")
+		units = append(units, controllerUnit)
 	}
 	if m.runsAgent() && !m.holdsAgent {
 		units = append(units, agentUnit)
