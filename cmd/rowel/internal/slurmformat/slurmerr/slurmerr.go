@@ -106,7 +106,8 @@ var refusals = map[Code][]core.Code{
 	},
 	InvalidLicenses: {"license_not_found", "licenses_in_use", "licenses_too_few"},
 	{2050, "Job violates accounting/QOS policy (job submit limit, user's size and/or time limits)"}: {
-		"job_size_limit", "job_size_limit_cores", "job_size_limit_exclusive", "job_size_limit_memory", "job_time_limit", "limit_reached",
+		"job_size_limit", "job_size_limit_cores", "job_size_limit_exclusive", "job_size_limit_memory", "job_size_limit_share",
+		"job_time_limit", "limit_reached",
 		"components_over_limit", "qos_minimum", "submit_limit_reached", "job_minutes_limit", "job_minutes_need_time", "job_node_limit",
 		"limit_excludes_nodes", "run_minutes_reached",
 	},
