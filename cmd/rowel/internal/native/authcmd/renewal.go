@@ -13,6 +13,7 @@ import (
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/command"
 	"github.com/rowelhq/rowel/cmd/rowel/internal/cli/remote"
 	"github.com/rowelhq/rowel/core"
+	"github.com/rowelhq/rowel/core/api/client"
 	"github.com/rowelhq/rowel/core/inputfile"
 	"github.com/rowelhq/rowel/core/pki"
 )
@@ -66,12 +67,16 @@ func useRenewal(ctx context.Context, l *remote.Login) error {
 func presentedAt(ctx context.Context, address string, trust *pki.Trust) []*x509.Certificate {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	conn, err := (&tls.Dialer{Config: trust.Client(nil)}).DialContext(ctx, "tcp", address)
+	conn, err := new(client.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil
 	}
 	defer conn.Close()
-	return conn.(*tls.Conn).ConnectionState().PeerCertificates
+	secure := tls.Client(conn, trust.Client(nil))
+	if secure.HandshakeContext(ctx) != nil {
+		return nil
+	}
+	return secure.ConnectionState().PeerCertificates
 }
 
 // readChain returns no certificates for a file that is missing or invalid.
