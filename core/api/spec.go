@@ -41,12 +41,13 @@ func (s specService) get(ctx context.Context, q *wire.GetSpecRequest) (*wire.Get
 		for block := range view.EditedBlocks() {
 			answer.Edited = append(answer.Edited, wire.FromEditedBlock(block))
 		}
-		if q.GetFeatureLevel() < wire.FeatureLevel { // or rowel apply of 0.7.0 offers to remove the key that it was shown
+		if q.GetFeatureLevel() < wire.FeatureLevel && !view.WasNonStrict() { // or rowel apply of 0.7.0 offers to remove the key that it was shown
 			answer.Edited = append(answer.Edited, wire.FromEditedBlock(core.EditedBlock{Kind: core.BlockSlurm}))
 		}
 	}
 	spec, err := wire.SpecForClient(spec, q.GetFeatureLevel())
 	if err == nil {
+		spec.Slurm.Strict = spec.Slurm.Strict && !view.WasNonStrict()
 		answer.Spec, err = wire.FromClusterSpec(&spec)
 	}
 	return answer, err

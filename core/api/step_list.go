@@ -31,7 +31,7 @@ func (s stepService) list(ctx context.Context, q *wire.ListStepsRequest) (*wire.
 		}
 	}
 	access := s.server.jobAccessOf(ctx)
-	answer := &wire.ListStepsResponse{Strict: true} // for the commands of 0.7.0
+	answer := &wire.ListStepsResponse{Strict: !s.server.config.View().WasNonStrict()} // for the commands of 0.7.0
 	var steps []core.Step
 	var err error
 	if q.GetAssignments() {

@@ -109,7 +109,7 @@ func (v *View) UpgradedSpec(savedLevel uint32) core.ClusterSpec {
 // SlurmSettings returns the specification's slurm block.
 func (v *View) SlurmSettings() core.SlurmSettings { return v.state.Rules.Spec().Slurm }
 
-// WasNonStrict reports whether the cluster ran release 0.7.0 in its non-strict mode. Its agents of that release keep the mode.
+// WasNonStrict reports whether the cluster ran release 0.7.0 in its non-strict mode. Its programs of that release keep the mode.
 func (v *View) WasNonStrict() bool { return v.state.WasNonStrict || v.state.Rules.IsNonStrict() }
 
 // SpecAppliedAt returns the index of the last replacement of the specification, or 0.

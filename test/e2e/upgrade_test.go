@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"crypto/rand"
 	"fmt"
 	"os/exec"
 	"slices"
@@ -112,9 +113,13 @@ func testRollingUpgrade(t *testing.T, mode releasedMode) {
 	for _, agent := range agents {
 		if mode.keeps {
 			c.wantStepWithoutDirectoryFails()
+			c.wantCancelledSrunFails()
 		}
 		c.upgrade(agent)
 		c.wantShortJobCompletes()
+	}
+	if mode.keeps {
+		c.wantCancelledSrunFails()
 	}
 	c.checkUpgradedSpec(mode)
 
@@ -170,6 +175,23 @@ func (c *cluster) wantStepWithoutDirectoryFails() {
 	job.Spec.Nodes, job.Spec.Tasks = 2, 2
 	if ended := c.finish(c.submit(job)[0], hangTimeout); ended.State != core.JobFailed || c.contents("homeless.txt") != "" {
 		c.t.Errorf("a step without its directory has run, and its job ended %s", ended.State)
+	}
+}
+
+// wantCancelledSrunFails runs the srun of the last release, which exits 0 in its strict mode.
+func (c *cluster) wantCancelledSrunFails() {
+	c.t.Helper()
+	for _, tasks := range []int{1, 2} {
+		name := rand.Text()
+		srun := c.releasedCommand("srun", "-J", name, fmt.Sprint("-n", tasks), "sh", "-c", "trap 'exit 0' TERM; echo up >>"+name+"; sleep 600 & wait")
+		if err := srun.Start(); err != nil {
+			c.t.Fatal(err)
+		}
+		c.awaitFile(name, "up", tasks)
+		c.rowel("scancel", "--name", name)
+		if srun.Wait() == nil {
+			c.t.Errorf("the srun of %d cancelled tasks exits 0", tasks)
+		}
 	}
 }
 

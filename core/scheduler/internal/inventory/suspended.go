@@ -2,8 +2,8 @@ package inventory
 
 import "github.com/rowelhq/rowel/core"
 
-// A suspended job that is waiting to resume claims the free CPUs and memory of its nodes, up to what it has released. A
-// policy sees them as held by that job, so only a job that may preempt it can take them. It claims none while its preemptor has yet to start.
+// A suspended job that is waiting to resume claims the free CPUs of its nodes, up to its own count. A policy sees them
+// as held by that job, so only a job that may preempt it can take them. It claims none while its preemptor has yet to start.
 
 // suspendedJobs lists the jobs that wait to resume on each node, by ID. It is nil if there are none.
 type suspendedJobs map[string][]*core.Job
@@ -31,16 +31,15 @@ type claimKey struct {
 	node string
 }
 
-// withClaims returns a node's record with the claims allocated, and notes each job's part.
+// withClaims returns a node's record with the claimed CPUs allocated, and notes each job's part.
 func (t *Table) withClaims(node core.Node, jobs []*core.Job) *core.Node {
 	if t.claimed == nil {
-		t.claimed = map[claimKey]core.Resources{}
+		t.claimed = map[claimKey]uint32{}
 	}
 	for _, job := range jobs {
-		free, placement := node.Free(), job.PlacementOn(node.Name)
-		claim := core.Resources{CPUs: min(free.CPUs, placement.CPUs), MemoryMiB: min(free.MemoryMiB, placement.MemoryShareMiB)}
-		t.claimed[claimKey{job.ID, node.Name}] = claim
-		node.Allocated = node.Allocated.Plus(claim)
+		cpus := min(node.Free().CPUs, job.ShareOf(node.Name).CPUs)
+		t.claimed[claimKey{job.ID, node.Name}] = cpus
+		node.Allocated.CPUs += cpus
 	}
 	return &node
 }
@@ -55,7 +54,7 @@ func (t *Table) MayAdjust(job *core.Job) bool {
 func (t *Table) Held(job *core.Job, placement core.Placement) core.Resources {
 	held := t.Owners.Held(job, placement)
 	if job.State == core.JobSuspended {
-		held = held.Plus(t.claimed[claimKey{job.ID, placement.Node}])
+		held.CPUs += t.claimed[claimKey{job.ID, placement.Node}]
 	} else if len(t.hidden) > 0 {
 		held.CPUs -= t.hidden[claimKey{job.ID, placement.Node}]
 	}

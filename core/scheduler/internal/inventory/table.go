@@ -39,8 +39,8 @@ type Table struct {
 	Changed bool   // the last Update replaced a record, or rebuilt the table
 
 	source   Source
-	claimed  map[claimKey]core.Resources // by suspended jobs
-	hidden   map[claimKey]uint32         // the shared CPUs that a policy does not see
+	claimed  map[claimKey]uint32 // the CPUs that suspended jobs claim
+	hidden   map[claimKey]uint32 // the shared CPUs that a policy does not see
 	asleep   map[string]sleeper
 	wakes    bool        // see canWake
 	releases [][]release // by row, in time order; nil until needed

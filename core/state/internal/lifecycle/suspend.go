@@ -14,8 +14,7 @@ func (j *Jobs) Suspend(job *core.Job) {
 	j.Transition(job, core.JobSuspended)
 	j.Usage.Charge(job, usage.ChargeEnds)
 	for _, placement := range job.Placements {
-		node := j.EditNode(placement.Node)
-		node.Allocated = node.Allocated.Minus(placement.WhileRunning())
+		j.EditNode(placement.Node).Allocated.CPUs -= placement.CPUs
 	}
 	pause := job.Paused()
 	pause.Since, pause.Unbilled = j.At, j.Has(feature.Budgets)
@@ -23,12 +22,11 @@ func (j *Jobs) Suspend(job *core.Job) {
 	j.Usage.Charge(job, usage.ChargeStarts)
 }
 
-// Resume gives a staged record that is suspended its CPUs and its memory share back.
+// Resume gives a staged record that is suspended its CPUs back.
 func (j *Jobs) Resume(job *core.Job) {
 	j.Transition(job, core.JobRunning)
 	for _, placement := range job.Placements {
-		node := j.EditNode(placement.Node)
-		node.Allocated = node.Allocated.Plus(placement.WhileRunning())
+		j.EditNode(placement.Node).Allocated.CPUs += placement.CPUs
 	}
 	j.Usage.Charge(job, usage.ChargeEnds)
 	j.endSuspension(job)

@@ -142,7 +142,7 @@ func (ap *Applier) suffices(name string, victims []core.JobID, need core.Resourc
 			}
 			given := on.Holds(placement)
 			if isVictim && ap.Jobs.PreemptMode(on) == core.PreemptSuspend {
-				given = core.Resources{CPUs: given.CPUs, MemoryMiB: given.MemoryMiB - placement.MemoryMiB}
+				given = core.Resources{CPUs: given.CPUs}
 				if !ap.toleratesSuspended(spec) {
 					left++
 				}

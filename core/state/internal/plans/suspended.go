@@ -48,7 +48,7 @@ func (ap *Applier) waitingPreemptors(allocated []*core.Job) map[core.JobID]bool 
 	return waiting
 }
 
-// ResumeSuspended lets all suspended jobs run on that are not held and whose CPUs and memory share are free,
+// ResumeSuspended lets all suspended jobs run on that are not held and whose CPUs are free,
 // unless those were freed for a pending job. Nothing may be staged.
 func (ap *Applier) ResumeSuspended() {
 	if ap.Counts.Of(core.JobSuspended) == 0 {
@@ -59,7 +59,7 @@ func (ap *Applier) ResumeSuspended() {
 	waits := func(id core.JobID) bool {
 		job := ap.Job(id)
 		isKept := job.State != core.JobSuspended || job.Held != core.NotHeld || preemptors[job.Paused().PreemptedBy]
-		return isKept || ap.awaitsItsNode(job) || !ap.hasRoomFor(job)
+		return isKept || ap.awaitsItsNode(job) || !ap.hasCPUsFor(job)
 	}
 	for _, job := range allocated {
 		if job.State != core.JobSuspended {
@@ -80,12 +80,10 @@ func (ap *Applier) awaitsItsNode(job *core.Job) bool {
 	return isAsSaved && ap.Has(feature.RebuildRecords) && ap.Rebuild.Unheard(ap.Node(job.BatchHost()))
 }
 
-func (ap *Applier) hasRoomFor(job *core.Job) bool {
+func (ap *Applier) hasCPUsFor(job *core.Job) bool {
 	return !slices.ContainsFunc(job.Placements, func(p core.Placement) bool {
 		node := ap.Node(p.Node)
-		if node == nil || node.Free().MemoryMiB < p.MemoryShareMiB {
-			return true
-		}
-		return node.Free().CPUs < p.CPUs && !ap.sharesCPUs(p.Node, job.Spec.Partition, job.PlacedBy().JobsPerCPU, p.CPUs)
+		return node == nil ||
+			node.Free().CPUs < p.CPUs && !ap.sharesCPUs(p.Node, job.Spec.Partition, job.PlacedBy().JobsPerCPU, p.CPUs)
 	})
 }
