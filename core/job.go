@@ -116,7 +116,7 @@ func (j *Job) PlacedBy() Placer {
 // Pause records a job's suspension, preemption, release, failure and requeues. It is a separate struct because few jobs have one.
 // It is replaced, never modified.
 type Pause struct {
-	// A suspended job keeps its memory and generic resources, and releases Placement.WhileRunning.
+	// A suspended job keeps its memory and generic resources, and releases its CPUs.
 	Since       time.Time     // set until it resumes or its processes exit
 	Earlier     time.Duration // total duration of earlier suspensions
 	PreemptedBy JobID         // the job that is preempting it, or that ended it; 0: none
@@ -248,9 +248,10 @@ func (j *Job) Holds(p Placement) Resources {
 	}
 	if !j.Paused().Since.IsZero() {
 		p.CPUs = 0
-		return p.Resources
 	}
-	p.MemoryMiB += p.MemoryShareMiB
+	if !p.YieldsShare {
+		p.MemoryMiB += p.MemoryShareMiB
+	}
 	return p.Resources
 }
 

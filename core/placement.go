@@ -10,6 +10,9 @@ type Placement struct {
 	// MemoryShareMiB is reserved for a job that requests no memory. It is no limit, and is not billed. Feature level 10.
 	MemoryShareMiB uint64 `json:"-"`
 
+	// YieldsShare means that the node does not count the share as allocated, because preemption may suspend the job.
+	YieldsShare bool `json:"-"`
+
 	Tasks uint32 `json:"-"` // 0: the job's tasks are spread evenly. It is set from feature level 5
 
 	// Released means that nothing of the COMPLETING job is left on this node, which is free for others. It is set from
@@ -22,11 +25,6 @@ type Placement struct {
 	SystemTime time.Duration `json:"-"`
 	GPU        GPUUsage      `json:"-"` // likewise
 	Counters   Counters      `json:"-"`
-}
-
-// WhileRunning returns the part of a placement that a suspension releases.
-func (p *Placement) WhileRunning() Resources {
-	return Resources{CPUs: p.CPUs, MemoryMiB: p.MemoryShareMiB}
 }
 
 // SystemTime returns the part of Usage.CPUTime spent in the kernel.

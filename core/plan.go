@@ -35,7 +35,7 @@ type Start struct {
 	// GPUs has the GPU for the job's shards on each node, or is nil. It requires feature level 6.
 	GPUs []SharedGPU
 
-	// MemoryShares has Placement.MemoryShareMiB for each node, or is nil. It requires feature level 10.
+	// MemoryShares has Placement.MemoryShareMiB for each node, or is nil. The job gets at most what is free. Feature level 10.
 	MemoryShares []uint64
 
 	Partition string        // the one chosen, if the job names several; empty: its own

@@ -54,8 +54,8 @@ func (s *shares) take(attempt spool.Attempt, d demand) (share *wire.Share, moved
 		Devices: s.pickDevices(d), HidesGpus: s.capacity.Gres.Count("gpu") > 0, GpuVendors: s.devices.Vendors,
 		Confined: s.confined || s.simulated, Simulated: s.simulated, Isolated: s.isolated,
 		Remote: d.remote, SharesCpus: d.shared, Shards: d.shardsOfGPUs, GrantedCpus: d.CPUs,
-		NodeMemoryMib: s.capacity.MemoryMiB,
-		Strict:        true, // it selects today's behaviour in the programs of 0.7.0
+		NodeMemoryMib: s.capacity.MemoryMiB, NodeCpus: s.capacity.CPUs,
+		Strict: true, // it selects today's behaviour in the programs of 0.7.0
 	}
 	for _, held := range d.Shards.Items() {
 		share.Shards, share.SharedGpu = uint32(held.Count), uint32(held.Device)

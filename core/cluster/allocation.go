@@ -143,6 +143,9 @@ func (l *Limit) amountsBySize(job *core.JobSpec, need core.Resources, copies uin
 			continue
 		}
 		share := job.Takes(job.Charged(need, size.threads), size.capacity)
+		if job.Omits(core.OmittedMemoryShare) {
+			share.MemoryMiB = ForLimits(job, need, size.threads).MemoryMiB
+		}
 		demand := Demand{
 			Nodes: uint64(copies), CPUs: uint64(copies) * uint64(share.CPUs), MemoryMiB: uint64(copies) * share.MemoryMiB,
 			Gres: share.Gres.Times(copies), Time: job.TimeLimit,
@@ -168,6 +171,9 @@ func (l *Limit) exceededOnNodes(job *core.JobSpec, amount uint64) Verdict {
 // CheckAllocation returns a Denied error if a job would exceed a limit by itself on any of the registered
 // nodes that could hold it, in each of its partitions. Every other check is left to Class.Admit.
 func (r *Rules) CheckAllocation(job core.JobSpec, nodes iter.Seq[*core.Node]) error {
+	if err := r.checkMemoryShare(job, nodes); err != nil {
+		return err
+	}
 	on := job.On()
 	plain := !job.StartsAlone() && !hasGres(&job) && !on.Layout.HoldsCores()
 	if plain && on.Partitions == "" || job.Validate() != nil {

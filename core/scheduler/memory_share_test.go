@@ -80,38 +80,74 @@ func TestMemoryShareCountsAgainstLimitsAndIsNotBilled(t *testing.T) {
 	c.wants(second, core.JobRunning)
 }
 
-func TestPreemptionSuspendsAJobWithoutMemory(t *testing.T) {
-	for _, mib := range []uint64{0, 1000} {
-		c := newCluster(t, size(4, 1000))
-		c.specify(func(s *core.ClusterSpec) {
-			s.Partitions = []core.Partition{{Name: "high", Tier: 2}, {Name: "main", Default: true, Preempt: core.PreemptSuspend}}
+func TestPreemptionSuspendsIfEitherJobRequestsNoMemory(t *testing.T) {
+	exclusive := func(s *core.JobSpec) { s.Exclusive = true }
+	for name, test := range map[string]struct{ victim, urgent func(*core.JobSpec) }{
+		"neither requests any":     {memory(0), memory(0)},
+		"the preemptor wants all":  {memory(0), memory(1000)},
+		"the victim has a quarter": {memory(250), memory(0)},
+		"the victim is exclusive":  {exclusive, memory(0)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCluster(t, size(4, 1000))
+			c.specify(func(s *core.ClusterSpec) {
+				s.Partitions = []core.Partition{{Name: "high", Tier: 2}, {Name: "main", Default: true, Preempt: core.PreemptSuspend}}
+			})
+			victim, s := c.submit(4, test.victim), c.sharing(backfill.Options{})
+			c.runCycles(s)
+			urgent := c.submit(4, inPartition("high"), test.urgent)
+			c.runCycles(s)
+			c.wants(victim, core.JobSuspended)
+			c.wantAllocatedMemory("[1000]")
+			c.end(urgent)
+			c.wants(victim, core.JobRunning)
 		})
-		victim, s := c.submit(4), c.sharing(backfill.Options{})
-		c.runCycles(s)
-		urgent := c.submit(4, inPartition("high"), memory(mib))
-		c.runCycles(s)
-		c.wants(victim, core.JobSuspended)
-		c.wantAllocatedMemory("[1000]")
-		c.end(urgent)
-		c.wants(victim, core.JobRunning)
 	}
 }
 
-func TestSuspensionReleasesTheMemoryShare(t *testing.T) {
+func TestSuspendedJobKeepsItsMemoryShare(t *testing.T) {
 	c := newCluster(t, size(4, 1000))
 	paused, s := c.submit(3), c.sharing(backfill.Options{})
 	c.runCycles(s)
+	without, requesting := c.submit(3), c.submit(1, memory(600))
+	c.runCycles(s)
 	selection := core.JobSelection{Refs: []core.JobRef{{ID: paused}}}
 	c.must(core.SuspendJobs{JobSelection: selection, By: "root"})
-	other := c.submit(1, memory(600))
 	c.runCycles(s)
-	c.wants(other, core.JobRunning)
+	c.wantNodes("[[n1] []]", without, requesting)
+	c.wantAllocatedMemory("[1000]")
 
 	c.must(core.ResumeJobs{JobSelection: selection, By: "root"})
-	c.wants(paused, core.JobSuspended)
-	c.end(other)
+	c.end(without)
 	c.wants(paused, core.JobRunning)
 	c.wantAllocatedMemory("[750]")
+}
+
+func TestSuspendableJobsShareCountsAgainstLimits(t *testing.T) {
+	c := newCluster(t, size(4, 4000))
+	c.specify(func(s *core.ClusterSpec) {
+		s.Partitions = []core.Partition{{Name: "main", Default: true, Preempt: core.PreemptSuspend}}
+		s.QOS = []core.QOS{{Name: "debug", Limits: core.Limits{PerUser: core.Bounds{MemoryMiB: new(uint64(2500))}}}}
+	})
+	jobs := []core.JobID{c.submit(1, debugQOS), c.submit(1, debugQOS), c.submit(1, debugQOS)}
+	c.runCycles(c.sharing(backfill.Options{}))
+	c.wantNodes("[[n1] [n1] []]", jobs...)
+	c.wantAllocatedMemory("[0]")
+}
+
+func TestLimitThatRefusesJobsCountsTheMemoryShare(t *testing.T) {
+	c := newCluster(t, size(4, 4000))
+	c.specify(func(s *core.ClusterSpec) {
+		s.Jobs.DenyOnLimit = new(true)
+		s.QOS = []core.QOS{{Name: "debug", Limits: core.Limits{PerJob: core.Bounds{MemoryMiB: new(uint64(2000))}}}}
+	})
+	view := c.store.View()
+	for cpus, isRefused := range map[uint32]bool{2: false, 3: true} {
+		spec := core.JobSpec{Name: "job", User: "ada", Partition: core.DefaultPartition, QOS: "debug", Nodes: 1, Tasks: 1, CPUsPerTask: cpus}
+		if err := view.Rules().CheckAllocation(spec, view.Nodes()); (core.KindOf(err) == core.Denied) != isRefused {
+			t.Errorf("%d CPUs: %v", cpus, err)
+		}
+	}
 }
 
 func TestJobsThatShareCPUsDivideTheirMemory(t *testing.T) {
@@ -134,27 +170,29 @@ func TestUncountedMemoryHasNoShare(t *testing.T) {
 
 // runCycles fails if Apply refuses a start, so the scheduler must count shares as Apply does.
 func TestEveryJobRunsAmongMemoryShares(t *testing.T) {
-	for seed := range uint64(40) {
-		random := rand.New(rand.NewPCG(seed, 0))
+	for seed := range uint64(60) {
+		random, suspends := rand.New(rand.NewPCG(seed, 0)), seed%2 == 1
 		c := newCluster(t, size(4, 1000), size(8, 9000), size(6, 3001))
 		c.specify(func(s *core.ClusterSpec) {
 			s.QOS = []core.QOS{{Name: "debug", Limits: core.Limits{PerUser: core.Bounds{MemoryMiB: new(uint64(4000))}}}}
+			s.Partitions = []core.Partition{{Name: "main", Default: true}, {Name: "high"}}
+			if suspends {
+				s.Partitions[0].Preempt, s.Partitions[1].Tier = core.PreemptSuspend, 2
+			}
 		})
-		left := map[core.JobID]bool{}
-		for range 30 {
-			left[c.submit(1+random.Uint32N(2), func(s *core.JobSpec) {
-				s.Tasks, s.MemoryMiB = 1+random.Uint32N(5), []uint64{0, 0, 700}[random.IntN(3)]
-				s.MaxNodes, s.QOS = min(3, s.Tasks), []string{"", "debug"}[random.IntN(2)]
-				s.Terms = &core.Terms{ExclusiveUser: random.IntN(8) == 0}
-			})] = true
-		}
-		for s := c.sharing(backfill.Options{}); len(left) > 0; {
+		s, left := c.sharing(backfill.Options{}), map[core.JobID]bool{}
+		for submitted := 0; submitted < 30 || len(left) > 0; {
+			for ; submitted < 30 && (len(left) < 8 || random.IntN(2) == 0); submitted++ {
+				left[c.submitAnyMemory(random, suspends)] = true
+			}
 			c.runCycles(s)
 			var running []core.JobID
 			for job := range c.store.View().Allocated() {
-				running = append(running, job.ID)
+				if job.State == core.JobRunning {
+					running = append(running, job.ID)
+				}
 				for _, p := range job.Placements {
-					if !job.Spec.RequestsMemory() && p.MemoryShareMiB < 250*uint64(p.CPUs) {
+					if !suspends && !job.Spec.RequestsMemory() && p.MemoryShareMiB < 250*uint64(p.CPUs) {
 						t.Fatalf("seed %d: job %d holds only %+v", seed, job.ID, p)
 					}
 				}
@@ -168,4 +206,13 @@ func TestEveryJobRunsAmongMemoryShares(t *testing.T) {
 		}
 		c.wantAllocatedMemory("[0 0 0]")
 	}
+}
+
+func (c *cluster) submitAnyMemory(random *rand.Rand, suspends bool) core.JobID {
+	return c.submit(1+random.Uint32N(2), func(s *core.JobSpec) {
+		s.Tasks, s.MemoryMiB = 1+random.Uint32N(5), []uint64{0, 0, 700}[random.IntN(3)]
+		s.MaxNodes, s.QOS = min(3, s.Tasks), []string{"", "debug"}[random.IntN(2)]
+		s.Partition = []string{"main", "main", "high"}[random.IntN(3)]
+		s.Terms = &core.Terms{ExclusiveUser: random.IntN(8) == 0 && !suspends}
+	})
 }

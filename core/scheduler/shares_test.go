@@ -33,7 +33,7 @@ func (c *cluster) runCycles(s *scheduler.Scheduler) {
 	for range 100 {
 		out, err := s.Cycle(c.t.Context())
 		if err != nil || out.Fault != nil || out.Refused > 0 {
-			c.t.Fatalf("cycle: %v, fault %+v, %d refused", err, out.Fault, out.Refused)
+			c.t.Fatalf("cycle: %v, fault %+v, %d refused: %q", err, out.Fault, out.Refused, c.refusals)
 		}
 		if out.Started+out.Preempted == 0 {
 			return

@@ -2730,6 +2730,7 @@ func decodePlacement(v *core.Placement, m *Placement) {
 		decodeCounters(&v.Counters, m.Counters)
 	}
 	v.MemoryShareMiB = m.MemoryShareMib
+	v.YieldsShare = m.YieldsShare
 	afterDecodePlacement(v, m)
 }
 
@@ -5212,6 +5213,7 @@ func encodePlacement(m *Placement, v *core.Placement) {
 		encodeCounters(m.Counters, &v.Counters)
 	}
 	m.MemoryShareMib = v.MemoryShareMiB
+	m.YieldsShare = v.YieldsShare
 	afterEncodePlacement(m, v)
 }
 

@@ -678,6 +678,7 @@ type Share struct {
 	SharedGpu        uint32                 `protobuf:"varint,17,opt,name=shared_gpu,json=sharedGpu,proto3" json:"shared_gpu,omitempty"`                        // the controller's number for that GPU; see core.ShardItem
 	GrantedCpus      uint32                 `protobuf:"varint,18,opt,name=granted_cpus,json=grantedCpus,proto3" json:"granted_cpus,omitempty"`                  // their number, also if cpus is empty; 0 from older agents
 	NodeMemoryMib    uint64                 `protobuf:"varint,19,opt,name=node_memory_mib,json=nodeMemoryMib,proto3" json:"node_memory_mib,omitempty"`          // that the node offers to all jobs; 0 from older agents
+	NodeCpus         uint32                 `protobuf:"varint,20,opt,name=node_cpus,json=nodeCpus,proto3" json:"node_cpus,omitempty"`                           // likewise
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -841,6 +842,13 @@ func (x *Share) GetGrantedCpus() uint32 {
 func (x *Share) GetNodeMemoryMib() uint64 {
 	if x != nil {
 		return x.NodeMemoryMib
+	}
+	return 0
+}
+
+func (x *Share) GetNodeCpus() uint32 {
+	if x != nil {
+		return x.NodeCpus
 	}
 	return 0
 }
@@ -1416,7 +1424,7 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\vtask_epilog\x18\x04 \x01(\tR\n" +
 	"taskEpilog\x123\n" +
 	"\atimeout\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\atimeout\x12\x16\n" +
-	"\x06serial\x18\x06 \x01(\bR\x06serial\"\xd4\x04\n" +
+	"\x06serial\x18\x06 \x01(\bR\x06serial\"\xf1\x04\n" +
 	"\x05Share\x12\x12\n" +
 	"\x04cpus\x18\x01 \x03(\rR\x04cpus\x12*\n" +
 	"\adevices\x18\x02 \x03(\v2\x10.rowel.v1.DeviceR\adevices\x12\x1d\n" +
@@ -1442,7 +1450,8 @@ const file_core_wire_shim_proto_rawDesc = "" +
 	"\n" +
 	"shared_gpu\x18\x11 \x01(\rR\tsharedGpu\x12!\n" +
 	"\fgranted_cpus\x18\x12 \x01(\rR\vgrantedCpus\x12&\n" +
-	"\x0fnode_memory_mib\x18\x13 \x01(\x04R\rnodeMemoryMib\"X\n" +
+	"\x0fnode_memory_mib\x18\x13 \x01(\x04R\rnodeMemoryMib\x12\x1b\n" +
+	"\tnode_cpus\x18\x14 \x01(\rR\bnodeCpus\"X\n" +
 	"\aMoveJob\x12&\n" +
 	"\x03job\x18\x01 \x01(\v2\x14.rowel.v1.RunningJobR\x03job\x12%\n" +
 	"\x05share\x18\x02 \x01(\v2\x0f.rowel.v1.ShareR\x05share\"\x9c\x01\n" +

@@ -1490,6 +1490,7 @@ type Placement struct {
 	Released       bool                   `protobuf:"varint,5,opt,name=released,proto3" json:"released,omitempty"` // the job is COMPLETING, and no longer holds this node
 	Counters       *Counters              `protobuf:"bytes,6,opt,name=counters,proto3" json:"counters,omitempty"`
 	MemoryShareMib uint64                 `protobuf:"varint,7,opt,name=memory_share_mib,json=memoryShareMib,proto3" json:"memory_share_mib,omitempty"` // reserved for a job that requests no memory; no limit, and not billed
+	YieldsShare    bool                   `protobuf:"varint,8,opt,name=yields_share,json=yieldsShare,proto3" json:"yields_share,omitempty"`            // the node does not count that as allocated, because preemption may suspend the job
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1571,6 +1572,13 @@ func (x *Placement) GetMemoryShareMib() uint64 {
 		return x.MemoryShareMib
 	}
 	return 0
+}
+
+func (x *Placement) GetYieldsShare() bool {
+	if x != nil {
+		return x.YieldsShare
+	}
+	return false
 }
 
 type Job struct {
@@ -4736,7 +4744,7 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x06script\x18\x01 \x01(\fR\x06script\x12\x12\n" +
 	"\x04argv\x18\x02 \x03(\tR\x04argv\x12 \n" +
 	"\venvironment\x18\x03 \x03(\tR\venvironment\x12\x16\n" +
-	"\x06groups\x18\x04 \x03(\rR\x06groups\"\x85\x02\n" +
+	"\x06groups\x18\x04 \x03(\rR\x06groups\"\xa8\x02\n" +
 	"\tPlacement\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x121\n" +
 	"\tresources\x18\x02 \x01(\v2\x13.rowel.v1.ResourcesR\tresources\x12%\n" +
@@ -4744,7 +4752,8 @@ const file_core_wire_types_proto_rawDesc = "" +
 	"\x05tasks\x18\x04 \x01(\rR\x05tasks\x12\x1a\n" +
 	"\breleased\x18\x05 \x01(\bR\breleased\x12.\n" +
 	"\bcounters\x18\x06 \x01(\v2\x12.rowel.v1.CountersR\bcounters\x12(\n" +
-	"\x10memory_share_mib\x18\a \x01(\x04R\x0ememoryShareMib\"\xa5\x12\n" +
+	"\x10memory_share_mib\x18\a \x01(\x04R\x0ememoryShareMib\x12!\n" +
+	"\fyields_share\x18\b \x01(\bR\vyieldsShare\"\xa5\x12\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12%\n" +
 	"\x04spec\x18\x02 \x01(\v2\x11.rowel.v1.JobSpecR\x04spec\x12(\n" +

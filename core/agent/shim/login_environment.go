@@ -19,6 +19,9 @@ const loginVariable = "ROWEL_GET_USER_ENV"
 
 const defaultLoginTimeout = 2 * time.Minute
 
+// errLoginTimeout fails the launch: the job would find other programs than in its other runs.
+var errLoginTimeout = errors.New("the login shell has not printed its environment")
+
 // loginScript has the login shell of user $1 print its environment between two markers $2. The shell reads the
 // commands from a pipe, because csh accepts -l only as its sole option.
 const loginScript = `SHELL=$(getent passwd "$1" | cut -d: -f7); export SHELL="${SHELL:-/bin/sh}"
@@ -35,8 +38,8 @@ func loginTimeout(submitted []string) (time.Duration, bool) {
 	return defaultLoginTimeout, asked || (limited && !slices.Contains(strings.Split(export, ","), "ALL"))
 }
 
-// submittedEnvironment returns the job's variables on top of its user's login environment, if it asks for that. After an
-// error the result is still usable: it lacks only the login's variables.
+// submittedEnvironment returns the job's variables on top of its user's login environment, if it asks for that. After
+// an error but errLoginTimeout, the result is still usable: it lacks only the login's variables.
 func (j *job) submittedEnvironment(acc account) ([]string, error) {
 	timeout, wanted := loginTimeout(j.payload.Environment)
 	if !wanted {
@@ -50,10 +53,13 @@ func (j *job) submittedEnvironment(acc account) ([]string, error) {
 		directory:   "/", credential: acc.credential, cgroups: j.members.cgroups(),
 	}, scope, scope, core.MaxPayloadBytes)
 	if errors.As(err, new(*userfs.HangError)) {
-		err = fmt.Errorf("timed out after %v", timeout)
+		err = fmt.Errorf("%w after %v", errLoginTimeout, timeout)
 	}
 	if parts := strings.Split(output, marker); len(parts) >= 3 {
 		return underlay(submitted, strings.Split(parts[len(parts)-2], "\x00")), nil
+	}
+	if errors.Is(err, errLoginTimeout) {
+		return nil, err
 	}
 	if err == nil {
 		err = errors.New("the login shell exited before it printed its environment")

@@ -10,14 +10,14 @@ import (
 	"github.com/rowelhq/rowel/core/agent/internal/cgroupfs"
 )
 
-// A job that requests no memory has no limit, and may use more than its share. When the node runs out, the kernel kills the
-// process with the highest score: its thousandths of the memory, plus its oom_score_adj. Samples set that adjustment:
+// A job without a memory limit may use more than its share. When the node runs out, the kernel kills the process with the
+// highest score: its thousandths of the memory, plus its oom_score_adj. Samples set that adjustment:
 //
 //   - Above the share it is 1000, so that the job scores higher than all that are within their memory.
-//   - Near the share it is 1000 less the share, because a job can pass that between two samples. It then scores higher
-//     than a job with a request, which has at most the rest of the node. It scores above 1000 as soon as one process
-//     alone exceeds the share. A job starts with this value.
-//   - Below half the share it is that of other jobs, since a kill there would free little.
+//   - While the job starts, or grows in the upper half of its share, it can pass the share between two samples. It is then
+//     1000 less the share. So it scores higher than a job with a request, which has at most the rest of the node, and above
+//     1000 as soon as one process alone exceeds the share.
+//   - Otherwise it is that of other jobs.
 
 const (
 	highestOOMScore = 1000
@@ -29,7 +29,7 @@ const (
 	shortestSample = cgroupfs.SampleInterval / 32
 
 	// lowerAfter is how long a job keeps a score that it no longer has the memory for.
-	lowerAfter = 2 * cgroupfs.SampleInterval
+	lowerAfter = cgroupfs.SampleInterval
 )
 
 // ownOOMScore is the least that a job gets.
@@ -39,27 +39,40 @@ var ownOOMScore = sync.OnceValue(func() int {
 	return score
 })
 
-// oomScore returns the oom_score_adj of a job that is near its share, or 0 if the job has a request or its memory is
-// not counted.
-func (j *job) oomScore() int {
-	node := j.order.GetShare().GetNodeMemoryMib()
-	if node == 0 || !j.info.Spec.LacksMemory() {
-		return 0
+// memoryShareMiB returns the memory that a job without a limit can rely on. It returns false for other jobs.
+func (j *job) memoryShareMiB() (uint64, bool) {
+	spec, placement, node := j.info.Spec, j.info.PlacementOn(j.node), j.order.GetShare()
+	switch {
+	case node.GetNodeMemoryMib() == 0 || placement.MemoryMiB > 0:
+		return 0, false
+	case !spec.On().UncountedMemory:
+		return placement.MemoryShareMiB, true
+	case spec.RequestsMemory():
+		return spec.PerNode(uint32(len(j.info.Placements))).MemoryMiB, true
 	}
-	share := min(j.info.PlacementOn(j.node).MemoryShareMiB, node)
-	return max(highestOOMScore-int((share*highestOOMScore+node-1)/node), ownOOMScore())
+	return node.GetNodeMemoryMib() * uint64(placement.CPUs) / uint64(max(node.GetNodeCpus(), 1)), true
 }
 
-// watchMemoryShare keeps the oom_score_adj of the job's processes in line with its memory, until over is closed. A suspended
-// job has released its share.
+// growingOOMScore returns the oom_score_adj of a job that may be about to pass its share, or 0 if it has none.
+func (j *job) growingOOMScore() int {
+	share, has := j.memoryShareMiB()
+	if !has {
+		return 0
+	}
+	node := j.order.GetShare().GetNodeMemoryMib()
+	return max(highestOOMScore-int((min(share, node)*highestOOMScore+node-1)/node), ownOOMScore())
+}
+
+// watchMemoryShare keeps the oom_score_adj of the job's processes in line with its memory, until over is closed.
 func (j *job) watchMemoryShare(of members, over <-chan struct{}) {
-	near := j.oomScore()
-	if near == 0 || near == highestOOMScore || !of.hasGroup() {
+	growing := j.growingOOMScore()
+	if growing == 0 || growing == highestOOMScore || !of.hasGroup() {
 		return
 	}
-	placement := j.info.PlacementOn(j.node)
-	share, rate := placement.MemoryShareMiB<<20, uint64(max(placement.CPUs, 1))*fillRate
-	score, deserved, repeats := near, time.Now(), 0
+	mib, _ := j.memoryShareMiB()
+	share, rate := mib<<20, uint64(max(j.info.ShareOf(j.node).CPUs, 1))*fillRate
+	score, deserved, repeats := growing, time.Now(), 0
+	var last uint64
 	for interval := sampleInterval(share, rate); ; {
 		now := time.Now()
 		select {
@@ -67,15 +80,14 @@ func (j *job) watchMemoryShare(of members, over <-chan struct{}) {
 			return
 		case now = <-time.After(now.Truncate(interval).Add(interval).Sub(now)):
 		}
-		var due int
-		switch held := of.group.Memory().Held; {
-		case held > share || j.isSuspended():
+		held, due := of.group.Memory().Held, ownOOMScore()
+		interval = sampleInterval(share-min(share, held), rate)
+		if held > share {
 			due, interval = highestOOMScore, cgroupfs.SampleInterval
-		case held > share/2:
-			due, interval = near, sampleInterval(share-held, rate)
-		default:
-			due, interval = ownOOMScore(), sampleInterval(share-held, rate)
+		} else if held > max(share/2, last+share/100) {
+			due = growing
 		}
+		last = held
 		if due >= score || now.Sub(deserved) > lowerAfter {
 			if due != score {
 				repeats = 2 // the first may miss a process that is forked meanwhile
@@ -103,10 +115,4 @@ func setOOMScore(pids []int, score int) {
 	for _, pid := range pids {
 		_ = os.WriteFile("/proc/"+strconv.Itoa(pid)+"/oom_score_adj", text, 0) // it may have exited
 	}
-}
-
-func (j *job) isSuspended() bool {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.suspended
 }

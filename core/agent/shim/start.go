@@ -31,6 +31,9 @@ func (j *job) prepare(acc account, tmp string) (c command, err error) {
 		return c, err
 	}
 	submitted, noLogin := j.submittedEnvironment(acc)
+	if errors.Is(noLogin, errLoginTimeout) {
+		return c, noLogin
+	}
 	c = command{
 		directory: cmp.Or(j.info.Spec.WorkDir, "/"), environment: jobEnvironment(j.info, submitted, at),
 		credential: acc.credential, cgroups: j.members.cgroups(), mounts: j.mounts,
@@ -124,7 +127,7 @@ func (j *job) start(c command) (*process, error) {
 		path = c.path
 	}
 	all, first := j.members, c.asFirstProcess(j.order.GetHost())
-	first.OOMScore = j.oomScore()
+	first.OOMScore = j.growingOOMScore()
 	all.tree.takeUsage() // that of hooks is not the job's
 	p, err := userfs.Get(j.untilStopped(), path, func() (*process, error) {
 		started, err := all.tree.start(first)

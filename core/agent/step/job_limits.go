@@ -40,10 +40,11 @@ func readJobLimits() jobLimits {
 }
 
 // taskOOMScore makes the kernel count each process of a task as larger than a supervisor can be. Otherwise it would kill
-// the supervisor of many small ones, and with it all of its steps. The score is in thousandths of the limit.
+// the supervisor of many small ones, and with it all of its steps. The score is in thousandths of the limit. It rises by at
+// most half the range, so that the tasks of a small job do not rank with a job that exceeds its share of the node.
 func taskOOMScore(inherited int, limit uint64) int {
 	const supervisorBytes, highest = 64 << 20, 1000
-	return min(highest, inherited+int((supervisorBytes*highest+limit-1)/limit))
+	return min(highest, inherited+int(min((supervisorBytes*highest+limit-1)/limit, highest/2)))
 }
 
 const (

@@ -26,13 +26,17 @@ type Assessor struct {
 	holdings  cluster.Holdings // nil until this cycle needs them
 	available map[availableKey]int64
 	grounds   map[time.Duration]cluster.Ground // by time limit, of the assessed requests that name no reservation
+
+	hasSuspended bool
+	suspendedOn  inventory.Set          // nil until this cycle needs it
+	suspenders   map[cluster.Level]bool // see cluster.Rules.MaySuspend
 }
 
 // begin starts a cycle. If the nodes were rebuilt, the caller must reset the caches.
 func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 	sameRules = a.Limits.Rules == scope.Source.Rules() && slices.Equal(a.Partitions, scope.Partitions) &&
-		!scope.Now.Before(a.Now) && a.Splits == scope.Splits
-	a.Scope = scope
+		!scope.Now.Before(a.Now) && a.Splits == scope.Splits && a.hasSuspended == hasSuspendedJobs(scope.Source)
+	a.Scope, a.hasSuspended, a.suspendedOn = scope, hasSuspendedJobs(scope.Source), nil
 	a.Timed = false
 	a.available = map[availableKey]int64{}
 	a.Limits.update(scope.Source, scope.Now)
@@ -48,6 +52,7 @@ func (a *Assessor) resetCaches() {
 	a.Match.Reset(&a.Nodes, a.Limits.Rules)
 	a.Limits.classes = cluster.Classes{Unbounded: true}
 	a.Limits.stored.forget()
+	a.suspenders = nil
 	a.grounds = map[time.Duration]cluster.Ground{}
 }
 
@@ -71,7 +76,8 @@ func (a *Assessor) assessRequest(submitted, variant *core.JobSpec) (Request, clu
 	}
 	shape := a.allowedShape(located, region)
 	if shape.Possible() {
-		return a.applyLimits(submitted, located, shape)
+		r, reason := a.applyLimits(submitted, located, shape)
+		return a.besideSuspended(submitted, r), reason
 	}
 	if located != variant { // a memory share fits wherever its CPUs do, so the reason leaves it out
 		shape = a.allowedShape(variant, region)
@@ -80,19 +86,6 @@ func (a *Assessor) assessRequest(submitted, variant *core.JobSpec) (Request, clu
 }
 
 func refused(reason cluster.Verdict) bool { return reason != cluster.Verdict{} }
-
-// locate returns the region of a job, and the job with the memory share that it needs there. A policy sees one request
-// for all nodes, so that is the share of the node with the least memory for each CPU.
-func (a *Assessor) locate(spec *core.JobSpec) (_ *core.JobSpec, region uint32, reason cluster.Verdict) {
-	region, reason = a.region(spec)
-	class := a.Limits.class(spec)
-	if refused(reason) || !a.Limits.Rules.ReservesMemoryShare(class, spec) {
-		return spec, region, reason
-	}
-	least, _ := a.Match.MemoryPerCPU(region)
-	spec = a.Limits.Rules.WithMemoryShare(spec, least)
-	return spec, region, class.Standing(spec, spec.Nodes)
-}
 
 // region returns where the rules let a job run, or why it may not start at all.
 func (a *Assessor) region(spec *core.JobSpec) (uint32, cluster.Verdict) {

@@ -21,7 +21,7 @@ func (v *Validator) Adjust(consent Consent) {
 	v.packOwnedNodes()
 	v.dropOverReserved()
 	v.dropBlockSharers()
-	v.raiseMemoryShares()
+	v.completeMemoryShares()
 	for i := range v.Starts {
 		v.extendTimeLimit(&v.Starts[i])
 	}

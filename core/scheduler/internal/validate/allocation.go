@@ -142,6 +142,6 @@ func (v *Validator) startOf(a *allocation) core.Start {
 			break
 		}
 	}
-	start.MemoryShares = q.MemoryShares(a.Request, &start)
+	start.MemoryShares = q.MemoryShares(a.Request, &start, false)
 	return start
 }

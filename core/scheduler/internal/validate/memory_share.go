@@ -1,11 +1,9 @@
 package validate
 
-import "github.com/rowelhq/rowel/core"
-
-// raiseMemoryShares gives the starts without a memory request the share of the nodes that they have got, from the memory
-// that the plan leaves free. It takes none from a node that a pending job is waiting for.
-func (v *Validator) raiseMemoryShares() {
-	if len(v.jobs.raisable) == 0 {
+// completeMemoryShares gives starts the part of their memory shares that the policy has not counted, from the memory that
+// the plan leaves free. On a node that a pending job is waiting for, they get only the smallest share.
+func (v *Validator) completeMemoryShares() {
+	if len(v.jobs.understated) == 0 {
 		return
 	}
 	q, awaited := v.window.Queue, map[string]bool{}
@@ -21,19 +19,27 @@ func (v *Validator) raiseMemoryShares() {
 		await(preempt.Nodes)
 	}
 	for _, start := range v.Starts {
-		c := v.jobs.raisable[choice{start.Job, start.Partition}]
+		c := v.jobs.understated[choice{start.Job, start.Partition}]
 		if c == nil {
 			continue
 		}
+		own := q.MemoryShares(c.Request, &start, true)
+		if q.YieldsMemoryShare(c.Request) { // its share takes nothing from others
+			copy(start.MemoryShares, own)
+			continue
+		}
 		for i, need := range c.Spec.Needs(uint32(len(start.Nodes)), start.Shares) {
-			row, share := q.Nodes.Rows[start.Nodes[i]], &start.MemoryShares[i]
-			if awaited[start.Nodes[i]] || v.nodes.closed[row] {
+			row := q.Nodes.Rows[start.Nodes[i]]
+			if v.nodes.closed[row] || q.Nodes.Owners[start.Nodes[i]] != nil { // one user's jobs have it
 				continue
 			}
-			full := max(*share, q.FullMemoryShare(c.Request, need, q.Nodes.List[row]))
-			more := core.Resources{MemoryMiB: min(full-*share, v.nodes.free[row].MemoryMiB)}
-			*share += more.MemoryMiB
-			v.nodes.free[row] = v.nodes.free[row].Minus(more)
+			wanted, counted := own[i], c.Spec.Charged(need, q.Nodes.List[row].ThreadsPerCore()).MemoryMiB
+			if awaited[start.Nodes[i]] {
+				wanted = start.MemoryShares[i]
+			}
+			more := min(max(wanted, counted)-counted, v.nodes.free[row].MemoryMiB)
+			start.MemoryShares[i] = counted + more
+			v.nodes.free[row].MemoryMiB -= more
 		}
 	}
 }

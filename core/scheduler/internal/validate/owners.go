@@ -84,7 +84,7 @@ func (o *ownedNodes) move(c *eligible.Candidate, start *core.Start) {
 	rows := o.find(c)
 	if rows != nil {
 		start.Nodes, start.Shares = inRankOrder(o.queue, c, o.queue.Nodes.Names(rows), []core.Share(nil))
-		start.GPUs, start.MemoryShares = nil, o.queue.MemoryShares(c.Request, start)
+		start.GPUs, start.MemoryShares = nil, o.queue.MemoryShares(c.Request, start, false)
 	} else {
 		for _, name := range start.Nodes {
 			row := o.queue.Nodes.Rows[name]

@@ -45,13 +45,13 @@ type Validator struct {
 
 // jobAccounts is the effect of a plan on the window's jobs. Slices and uint32 keys are by job row.
 type jobAccounts struct {
-	started  []uint32
-	reasons  []core.Reason              // the first that the policy gave
-	texts    map[uint32]string          // for core.ReasonPolicy
-	limited  map[uint32]cluster.Verdict // the limit that earlier starts used up
-	flexible map[choice]*eligible.Candidate
-	raisable map[choice]*eligible.Candidate // see raiseMemoryShares
-	deferred map[core.JobID]bool            // see window.Window.Overtakers
+	started     []uint32
+	reasons     []core.Reason              // the first that the policy gave
+	texts       map[uint32]string          // for core.ReasonPolicy
+	limited     map[uint32]cluster.Verdict // the limit that earlier starts used up
+	flexible    map[choice]*eligible.Candidate
+	understated map[choice]*eligible.Candidate // see completeMemoryShares
+	deferred    map[core.JobID]bool            // see window.Window.Overtakers
 }
 
 // choice is a job in the partition of a core.Start.
@@ -152,16 +152,8 @@ func (v *Validator) start(proposal abi.Proposal) error {
 			return nil
 		}
 	}
-	takes := c.Takes
-	if a.needs != nil {
-		var exceeded cluster.Verdict
-		takes, exceeded = v.window.Queue.Limits.TakesFor(c.Request, a.needs)
-		if exceeded != (cluster.Verdict{}) {
-			v.jobs.limited[row] = exceeded
-			return nil
-		}
-	}
-	if v.atLimit(row, takes) {
+	takes, allowed := v.withinLimits(row, &a)
+	if !allowed {
 		return nil
 	}
 	v.nodes.allocate(&a)
@@ -169,7 +161,7 @@ func (v *Validator) start(proposal abi.Proposal) error {
 		v.opened[device] = a.gpus[i]
 	}
 	if c.Missing != nil {
-		v.addPreemption(row, &a, nil)
+		v.addPreemption(row, &a, takes, nil)
 		return nil
 	}
 	v.addStart(row, &a, takes)
@@ -189,9 +181,23 @@ func (v *Validator) addStart(row uint32, a *allocation, takes []cluster.Take) {
 	if a.Spec.On().MinTime > 0 {
 		v.jobs.flexible[choice{a.ID, a.OtherPartition()}] = a.Candidate
 	}
-	if v.window.Queue.MayRaiseMemoryShares(a.Request) {
-		lazymap.Set(&v.jobs.raisable, choice{a.ID, a.OtherPartition()}, a.Candidate)
+	if v.window.Queue.UnderstatesMemoryShare(a.Request) {
+		lazymap.Set(&v.jobs.understated, choice{a.ID, a.OtherPartition()}, a.Candidate)
 	}
+}
+
+// withinLimits returns what an allocation takes of its limits, or notes the one that forbids it.
+func (v *Validator) withinLimits(row uint32, a *allocation) (takes []cluster.Take, allowed bool) {
+	takes = a.Takes
+	if a.needs != nil {
+		var exceeded cluster.Verdict
+		takes, exceeded = v.window.Queue.Limits.TakesFor(a.Request, a.needs)
+		if exceeded != (cluster.Verdict{}) {
+			v.jobs.limited[row] = exceeded
+			return nil, false
+		}
+	}
+	return takes, !v.atLimit(row, takes)
 }
 
 // atLimit reports whether earlier starts of the plan have used up one of a job's limits, and notes which.
@@ -266,14 +272,14 @@ func (v *Validator) preempt(proposal abi.Proposal) error {
 		}
 		victims = append(victims, id)
 	}
-	if !v.atLimit(proposal.Job, a.Takes) {
-		v.addPreemption(proposal.Job, &a, v.withSharers(proposal, victims))
+	if takes, allowed := v.withinLimits(proposal.Job, &a); allowed {
+		v.addPreemption(proposal.Job, &a, takes, v.withSharers(proposal, victims))
 	}
 	return nil
 }
 
 // addPreemption also preempts the holders of the licenses that the job lacks.
-func (v *Validator) addPreemption(row uint32, a *allocation, victims []core.JobID) {
+func (v *Validator) addPreemption(row uint32, a *allocation, takes []cluster.Take, victims []core.JobID) {
 	if a.Missing != nil {
 		var enough bool
 		v.jobs.limited[row] = a.Missing[0].Verdict()
@@ -282,7 +288,7 @@ func (v *Validator) addPreemption(row uint32, a *allocation, victims []core.JobI
 			return
 		}
 	}
-	v.Usage.Add(a.Takes) // so that no later start takes what it needs
+	v.Usage.Add(takes) // so that no later start takes what it needs
 	v.jobs.note(row, core.ReasonResources)
 	if len(victims) > 0 || a.Job.HetLeader() != 0 { // else they are already ending
 		v.Preempts = append(v.Preempts, core.Preempt{Start: v.startOf(a), Victims: victims})

@@ -125,7 +125,11 @@ func (ap *Applier) placements(spec *core.JobSpec, start core.Start) []core.Place
 		free := ap.Node(start.Nodes[i]).Free()
 		placements[i] = core.Placement{Node: start.Nodes[i], Resources: spec.Takes(need, free)}
 		if start.MemoryShares != nil {
-			placements[i].MemoryMiB, placements[i].MemoryShareMiB = 0, need.MemoryMiB
+			available, yields := free, ap.Classes.Of(ap.Rules, spec).YieldsMemoryShare()
+			if yields {
+				available = ap.Node(start.Nodes[i]).Capacity
+			}
+			placements[i].MemoryShareMiB, placements[i].YieldsShare = min(start.MemoryShares[i], available.MemoryMiB), yields
 		}
 		if start.GPUs != nil {
 			if chosen, fits := need.OnGPU(start.GPUs[i], free); fits {
@@ -155,9 +159,6 @@ func (ap *Applier) needs(spec *core.JobSpec, start core.Start) (needs []core.Res
 				needs[i] = spec.Charged(needs[i], node.ThreadsPerCore())
 			}
 		}
-	}
-	for i := range min(len(needs), len(start.MemoryShares)) {
-		needs[i].MemoryMiB = start.MemoryShares[i]
 	}
 	return needs
 }
