@@ -143,9 +143,6 @@ func (l *Limit) amountsBySize(job *core.JobSpec, need core.Resources, copies uin
 			continue
 		}
 		share := job.Takes(job.Charged(need, size.threads), size.capacity)
-		if job.Omits(core.OmittedMemoryShare) {
-			share.MemoryMiB = ForLimits(job, need, size.threads).MemoryMiB
-		}
 		demand := Demand{
 			Nodes: uint64(copies), CPUs: uint64(copies) * uint64(share.CPUs), MemoryMiB: uint64(copies) * share.MemoryMiB,
 			Gres: share.Gres.Times(copies), Time: job.TimeLimit,

@@ -13,23 +13,14 @@ import (
 // ReservesMemoryShare reports whether a job gets a memory share.
 func (r *Rules) ReservesMemoryShare(job *core.JobSpec) bool { return !r.isLegacy && job.LacksMemory() }
 
-// YieldsMemoryShare reports whether the share of the class's jobs stays free for others. A suspended job keeps its memory,
-// so a share that is held could leave no room for the preemptor.
+// YieldsMemoryShare reports whether a job that suspends one of the class may take its share, which could otherwise leave no
+// room. Apply does not count such a share as allocated. The scheduler keeps other jobs from it.
 func (c *Class) YieldsMemoryShare() bool { return c.Level.Preempt == core.PreemptSuspend }
 
-// MaySuspend reports whether the jobs of a level can suspend any others.
-func (r *Rules) MaySuspend(by Level) bool {
-	suspends := func(p *Partition, qos string) bool {
-		level := r.levelOf(p, qos)
-		return level.Preempt == core.PreemptSuspend && r.Preempts(by, level)
-	}
-	for _, partition := range r.spec.Partitions {
-		p := r.partitions[partition.Name]
-		if suspends(p, "") || slices.ContainsFunc(r.spec.QOS, func(q core.QOS) bool { return suspends(p, q.Name) }) {
-			return true
-		}
-	}
-	return false
+// Suspends reports whether preemption suspends the jobs of any partition or QOS.
+func (r *Rules) Suspends() bool {
+	return slices.ContainsFunc(r.spec.Partitions, func(p core.Partition) bool { return p.Preempt == core.PreemptSuspend }) ||
+		slices.ContainsFunc(r.spec.QOS, func(q core.QOS) bool { return q.Preempt == core.PreemptSuspend })
 }
 
 // MemoryPerCPU returns a node's memory for each of its CPUs, in MiB.
@@ -44,22 +35,6 @@ func (r *Rules) WithMemoryShare(job *core.JobSpec, perCPU uint64) *core.JobSpec 
 	origin.Omitted |= core.OmittedMemoryShare
 	with.MemPerCPU, with.Origin = perCPU/uint64(max(r.JobsPerCPU(job), 1)), &origin
 	return &with
-}
-
-// WithOptionalShare returns a copy of a job from WithMemoryShare that does not wait until its share is free.
-func WithOptionalShare(job *core.JobSpec) *core.JobSpec {
-	optional := *job
-	editTerms(&optional).UncountedMemory = true
-	return &optional
-}
-
-// ForLimits is core.JobSpec.Charged with a memory share, also an optional one.
-func ForLimits(job *core.JobSpec, need core.Resources, threads uint32) core.Resources {
-	if job.Omits(core.OmittedMemoryShare) && job.On().UncountedMemory {
-		job = new(*job)
-		editTerms(job).UncountedMemory = false
-	}
-	return job.Charged(need, threads)
 }
 
 // checkMemoryShare returns a Denied error if a job's smallest share exceeds a limit that refuses jobs.

@@ -3,6 +3,7 @@ package scheduler_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -103,6 +104,46 @@ func TestPreemptionSuspendsIfEitherJobRequestsNoMemory(t *testing.T) {
 			c.wants(victim, core.JobRunning)
 		})
 	}
+}
+
+func TestOnlyAJobThatSuspendsAnotherSkipsItsWaitForMemory(t *testing.T) {
+	c := newCluster(t, size(8, 800))
+	c.specify(func(s *core.ClusterSpec) {
+		s.Partitions = []core.Partition{{Name: "high", Tier: 2}, {Name: "main", Default: true, Preempt: core.PreemptSuspend}}
+	})
+	s, owner := c.sharing(backfill.Options{}), c.submit(4)
+	c.runCycles(s)
+	peer, higher := c.submit(1, memory(600)), c.submit(1, memory(600), inPartition("high"))
+	c.runCycles(s)
+	c.wantNodes("[[n1] [] []]", owner, peer, higher)
+
+	c.end(owner)
+	c.runCycles(s)
+	without := c.submit(4, inPartition("high"))
+	c.runCycles(s)
+	c.wantNodes("[[n1] []]", higher, without)
+}
+
+func TestPreemptorSuspendsEachJobWhoseShareItTakes(t *testing.T) {
+	c := newCluster(t, size(4, 400))
+	c.specify(func(s *core.ClusterSpec) {
+		s.Partitions = []core.Partition{{Name: "high", Tier: 2}, {Name: "main", Default: true, Preempt: core.PreemptSuspend}}
+	})
+	s, jobs := c.sharing(backfill.Options{}), []core.JobID{c.submit(1), c.submit(1), c.submit(1), c.submit(1)}
+	wantRunning := func(want int) {
+		t.Helper()
+		running := slices.DeleteFunc(slices.Clone(jobs), func(id core.JobID) bool { return c.job(id).State != core.JobRunning })
+		if len(running) != want {
+			t.Errorf("jobs %v run, want %d", running, want)
+		}
+	}
+	c.runCycles(s)
+	urgent := c.submit(1, memory(300), inPartition("high"))
+	c.runCycles(s)
+	c.wants(urgent, core.JobRunning)
+	wantRunning(1)
+	c.end(urgent)
+	wantRunning(4)
 }
 
 func TestSuspendedJobKeepsItsMemoryShare(t *testing.T) {

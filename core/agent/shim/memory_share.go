@@ -17,6 +17,8 @@ import (
 //   - While the job starts, or grows in the upper half of its share, it can pass the share between two samples. It is then
 //     1000 less the share. So it scores higher than a job with a request, which has at most the rest of the node, and above
 //     1000 as soon as one process alone exceeds the share.
+//   - While a job that yields its share is suspended, it is 1000 less the job's memory. So the job scores higher than its
+//     preemptor, and lower than a job above its share.
 //   - Otherwise it is that of other jobs.
 
 const (
@@ -59,17 +61,28 @@ func (j *job) growingOOMScore() int {
 	if !has {
 		return 0
 	}
+	return j.oomScoreLess(share)
+}
+
+// oomScoreLess returns the highest adjustment, less the thousandths of the node that some memory is.
+func (j *job) oomScoreLess(mib uint64) int {
 	node := j.order.GetShare().GetNodeMemoryMib()
-	return max(highestOOMScore-int((min(share, node)*highestOOMScore+node-1)/node), ownOOMScore())
+	return max(highestOOMScore-int((min(mib, node)*highestOOMScore+node-1)/node), ownOOMScore())
+}
+
+func (j *job) hasYieldedShare() bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.suspended && j.info.PlacementOn(j.node).YieldsShare
 }
 
 // watchMemoryShare keeps the oom_score_adj of the job's processes in line with its memory, until over is closed.
 func (j *job) watchMemoryShare(of members, over <-chan struct{}) {
-	growing := j.growingOOMScore()
-	if growing == 0 || growing == highestOOMScore || !of.hasGroup() {
+	mib, has := j.memoryShareMiB()
+	if !has || mib == 0 || !of.hasGroup() {
 		return
 	}
-	mib, _ := j.memoryShareMiB()
+	growing := j.growingOOMScore()
 	share, rate := mib<<20, uint64(max(j.info.ShareOf(j.node).CPUs, 1))*fillRate
 	score, deserved, repeats := growing, time.Now(), 0
 	var last uint64
@@ -82,9 +95,12 @@ func (j *job) watchMemoryShare(of members, over <-chan struct{}) {
 		}
 		held, due := of.group.Memory().Held, ownOOMScore()
 		interval = sampleInterval(share-min(share, held), rate)
-		if held > share {
+		switch {
+		case held > share:
 			due, interval = highestOOMScore, cgroupfs.SampleInterval
-		} else if held > max(share/2, last+share/100) {
+		case j.hasYieldedShare():
+			due = j.oomScoreLess(held >> 20)
+		case held > max(share/2, last+share/100):
 			due = growing
 		}
 		last = held

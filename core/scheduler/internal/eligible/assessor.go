@@ -28,15 +28,14 @@ type Assessor struct {
 	grounds   map[time.Duration]cluster.Ground // by time limit, of the assessed requests that name no reservation
 
 	hasSuspended bool
-	suspendedOn  inventory.Set          // nil until this cycle needs it
-	suspenders   map[cluster.Level]bool // see cluster.Rules.MaySuspend
+	obstacles    map[cluster.Level][]obstacle // of this cycle, by node row
 }
 
 // begin starts a cycle. If the nodes were rebuilt, the caller must reset the caches.
 func (a *Assessor) begin(scope Scope) (sameRules, rebuilt bool) {
 	sameRules = a.Limits.Rules == scope.Source.Rules() && slices.Equal(a.Partitions, scope.Partitions) &&
 		!scope.Now.Before(a.Now) && a.Splits == scope.Splits && a.hasSuspended == hasSuspendedJobs(scope.Source)
-	a.Scope, a.hasSuspended, a.suspendedOn = scope, hasSuspendedJobs(scope.Source), nil
+	a.Scope, a.hasSuspended, a.obstacles = scope, hasSuspendedJobs(scope.Source), nil
 	a.Timed = false
 	a.available = map[availableKey]int64{}
 	a.Limits.update(scope.Source, scope.Now)
@@ -52,7 +51,6 @@ func (a *Assessor) resetCaches() {
 	a.Match.Reset(&a.Nodes, a.Limits.Rules)
 	a.Limits.classes = cluster.Classes{Unbounded: true}
 	a.Limits.stored.forget()
-	a.suspenders = nil
 	a.grounds = map[time.Duration]cluster.Ground{}
 }
 
@@ -77,7 +75,7 @@ func (a *Assessor) assessRequest(submitted, variant *core.JobSpec) (Request, clu
 	shape := a.allowedShape(located, region)
 	if shape.Possible() {
 		r, reason := a.applyLimits(submitted, located, shape)
-		return a.besideSuspended(submitted, r), reason
+		return a.besideSuspended(r), reason
 	}
 	if located != variant { // a memory share fits wherever its CPUs do, so the reason leaves it out
 		shape = a.allowedShape(variant, region)

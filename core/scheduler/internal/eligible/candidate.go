@@ -22,6 +22,9 @@ type Request struct {
 	Association uint32
 	Whole       bool // it needs idle nodes
 
+	// SkippedMemory is the MiB that Need omits, because a policy would misjudge them on the nodes of a suspension.
+	SkippedMemory uint64
+
 	// Narrowed is the limit that keeps the job off nodes with room. It is the job's reason if the other nodes have none.
 	Narrowed *cluster.Verdict
 

@@ -49,7 +49,7 @@ func (l *Limits) takesOf(c *Request, threads uint32) []cluster.Take {
 	if threads > 1 || c.Spec.On().UncountedMemory {
 		needs := c.Spec.Needs(c.Nodes, nil)
 		for i := range needs {
-			needs[i] = cluster.ForLimits(c.Spec, needs[i], threads)
+			needs[i] = c.Spec.Charged(needs[i], threads)
 		}
 		demand = cluster.Total(c.Spec, needs)
 	}

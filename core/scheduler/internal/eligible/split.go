@@ -92,9 +92,6 @@ func (a *Assessor) limitSplit(r *Request) {
 // that it exceeds.
 func (l *Limits) TakesFor(r *Request, needs []core.Resources) ([]cluster.Take, cluster.Verdict) {
 	class, demand := l.class(r.Spec), cluster.Total(r.Spec, needs)
-	if r.Spec.Omits(core.OmittedMemoryShare) && r.Spec.On().UncountedMemory { // the needs lack an optional share
-		demand.MemoryShareMiB = demand.CPUs * r.Spec.MemPerCPU
-	}
 	takes := class.Takes(nil, &demand)
 	fixed := func(t cluster.Take) bool {
 		return t.Scope == cluster.OfLicense || (r.atNodeLimit && t.Measure == cluster.Nodes)

@@ -47,12 +47,13 @@ func (t *Table) withClaims(node core.Node, jobs []*core.Job) *core.Node {
 // MayAdjust reports whether Held can differ from cycle to cycle for the same record of a job.
 func (t *Table) MayAdjust(job *core.Job) bool {
 	return job.State == core.JobSuspended || job.Spec.On().ExclusiveUser || job.PlacedBy().JobsPerCPU > 0 ||
-		job.PlacedBy().Blocked != ""
+		job.PlacedBy().Blocked != "" || (len(job.Placements) > 0 && job.Placements[0].YieldsShare)
 }
 
 // Held returns a job's resources on a node as a policy sees them.
 func (t *Table) Held(job *core.Job, placement core.Placement) core.Resources {
 	held := t.Owners.Held(job, placement)
+	held.MemoryMiB += t.YieldedMemory(job.ID, placement.Node)
 	if job.State == core.JobSuspended {
 		held.CPUs += t.claimed[claimKey{job.ID, placement.Node}]
 	} else if len(t.hidden) > 0 {

@@ -41,6 +41,7 @@ type Table struct {
 	source   Source
 	claimed  map[claimKey]uint32 // the CPUs that suspended jobs claim
 	hidden   map[claimKey]uint32 // the shared CPUs that a policy does not see
+	yielded  map[claimKey]uint64 // see YieldedMemory
 	asleep   map[string]sleeper
 	wakes    bool        // see canWake
 	releases [][]release // by row, in time order; nil until needed
@@ -57,10 +58,12 @@ func (t *Table) Update(
 	t.Changed = false
 	clear(t.claimed)
 	clear(t.hidden)
+	clear(t.yielded)
+	yielding := findYielding(source)
 	var running map[string][]*core.Job // nil until needed
 	wakes := canWake(source)
 	allOpen := len(hidden) == 0 && !t.Owners.closesAny()
-	plain := wakes == t.wakes && suspended == nil && sharing.JobsPerCPU == 0 && allOpen
+	plain := wakes == t.wakes && suspended == nil && yielding == nil && sharing.JobsPerCPU == 0 && allOpen
 	t.wakes = wakes
 	for node := range source.Nodes() {
 		if plain && row < len(t.List) && t.List[row] == node { // it is shown as it is, and need not be read again
@@ -83,6 +86,9 @@ func (t *Table) Update(
 		}
 		if jobs := suspended[node.Name]; jobs != nil && t.Owners[node.Name] == nil {
 			node = t.withClaims(*node, jobs)
+		}
+		if jobs := yielding[node.Name]; jobs != nil && t.Owners[node.Name] == nil {
+			node = t.withYielded(*node, jobs)
 		}
 		if owner := t.Owners[node.Name]; owner != nil && owner.Closed && node.Jobs == 0 {
 			node = asBusy(*node)

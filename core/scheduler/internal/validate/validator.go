@@ -273,7 +273,7 @@ func (v *Validator) preempt(proposal abi.Proposal) error {
 		victims = append(victims, id)
 	}
 	if takes, allowed := v.withinLimits(proposal.Job, &a); allowed {
-		v.addPreemption(proposal.Job, &a, takes, v.withSharers(proposal, victims))
+		v.addPreemption(proposal.Job, &a, takes, v.withYielders(proposal, v.withSharers(proposal, victims)))
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ func (ap *Applier) waitingPreemptors(allocated []*core.Job) map[core.JobID]bool 
 	return waiting
 }
 
-// ResumeSuspended lets all suspended jobs run on that are not held and whose CPUs are free,
+// ResumeSuspended lets all suspended jobs run on that are not held and whose CPUs and memory are free,
 // unless those were freed for a pending job. Nothing may be staged.
 func (ap *Applier) ResumeSuspended() {
 	if ap.Counts.Of(core.JobSuspended) == 0 {
@@ -59,7 +59,7 @@ func (ap *Applier) ResumeSuspended() {
 	waits := func(id core.JobID) bool {
 		job := ap.Job(id)
 		isKept := job.State != core.JobSuspended || job.Held != core.NotHeld || preemptors[job.Paused().PreemptedBy]
-		return isKept || ap.awaitsItsNode(job) || !ap.hasCPUsFor(job)
+		return isKept || ap.awaitsItsNode(job) || !ap.hasCPUsFor(job) || ap.lacksItsShare(job)
 	}
 	for _, job := range allocated {
 		if job.State != core.JobSuspended {
@@ -85,5 +85,22 @@ func (ap *Applier) hasCPUsFor(job *core.Job) bool {
 		node := ap.Node(p.Node)
 		return node == nil ||
 			node.Free().CPUs < p.CPUs && !ap.sharesCPUs(p.Node, job.Spec.Partition, job.PlacedBy().JobsPerCPU, p.CPUs)
+	})
+}
+
+// lacksItsShare reports whether another job still has the memory share that a suspended one has yielded.
+func (ap *Applier) lacksItsShare(job *core.Job) bool {
+	return slices.ContainsFunc(job.Placements, func(p core.Placement) bool {
+		if !p.YieldsShare {
+			return false
+		}
+		node := ap.Node(p.Node)
+		taken := node.Allocated.MemoryMiB
+		for other := range ap.Tables.Jobs.On(p.Node) {
+			if beside := other.PlacementOn(p.Node); beside.YieldsShare && ap.Job(other.ID).State == core.JobRunning {
+				taken += beside.MemoryShareMiB
+			}
+		}
+		return taken > 0 && taken+p.MemoryShareMiB > node.Capacity.MemoryMiB
 	})
 }
