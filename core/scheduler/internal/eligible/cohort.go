@@ -231,8 +231,8 @@ func (q *Queue) setRequest(c *cohort, next *Request, fresh bool) {
 		}
 		next.Association = c.association
 		k := q.Groups.Kinds[c.entry.Kind]
-		if fresh || next.Set != old.Set || next.Nodes != old.Nodes || next.Need != old.Need || next.Split != old.Split ||
-			next.TimeLimit != old.TimeLimit || next.position != old.position {
+		sameShape := next.Set == old.Set && next.Nodes == old.Nodes && next.Need == old.Need && next.Split == old.Split
+		if fresh || !sameShape || next.TimeLimit != old.TimeLimit || next.position != old.position {
 			k.Footprint, k.Bucket = q.Groups.of(next, q.Limits.Level(next.Spec))
 		}
 		k.Tier = next.Tier

@@ -63,7 +63,8 @@ func (t *Table) Update(
 	var running map[string][]*core.Job // nil until needed
 	wakes := canWake(source)
 	allOpen := len(hidden) == 0 && !t.Owners.closesAny()
-	plain := wakes == t.wakes && suspended == nil && yielding == nil && sharing.JobsPerCPU == 0 && allOpen
+	heldAsStored := suspended == nil && yielding == nil && sharing.JobsPerCPU == 0
+	plain := wakes == t.wakes && heldAsStored && allOpen
 	t.wakes = wakes
 	for node := range source.Nodes() {
 		if plain && row < len(t.List) && t.List[row] == node { // it is shown as it is, and need not be read again
